@@ -365,6 +365,18 @@ class CommandTest {
     }
 
     @Test
+    void statusIsNoSuccessWhileTheActiveSiteIsSilent() {
+        LOCAL.hearsLeader = false;
+        try {
+            Result r = asked("status");
+            assertThat(r.out()).contains("did not answer just now");
+            assertThat(r.code()).isEqualTo(ExitCode.NEEDS_ATTENTION);
+        } finally {
+            LOCAL.hearsLeader = true;
+        }
+    }
+
+    @Test
     void ofOneKindStatusShowsTheFirstTen() {
         LOCAL.needs = IntStream.range(0, 10_000)
                 .mapToObj(i -> new StatusView.Need("disk", "node " + i, "Nothing to change", "x"))

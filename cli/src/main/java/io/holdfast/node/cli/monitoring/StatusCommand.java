@@ -48,7 +48,7 @@ public final class StatusCommand extends ApiCommand {
     public int run(ClusterClient cluster, CommandOutput output) {
         StatusView status = cluster.status();
         output.result(status, format(status).stripTrailing() + formatWarmCopies(status));
-        return status.needs().isEmpty() ? ExitCode.DONE : ExitCode.NEEDS_ATTENTION;
+        return status.needs().isEmpty() && hearsActiveSite(status) ? ExitCode.DONE : ExitCode.NEEDS_ATTENTION;
     }
 
     /** Of many copies, lists those that lack the newest backup. */
@@ -89,14 +89,16 @@ public final class StatusCommand extends ApiCommand {
         return "Link to " + link.to() + limit + ": " + state + "\n";
     }
 
+    /** For ten seconds, a silent site is not listed as a problem, but what only it knows is unknown. */
+    private static boolean hearsActiveSite(StatusView status) {
+        return status.members().stream()
+                .anyMatch(member -> member.reachable() && member.site().equals(status.activeSite()));
+    }
+
     /** Returns one line per problem, up to {@link #MAX_PROBLEMS_PER_KIND} of each kind. */
     private static String formatProblems(StatusView status) {
         if (status.needs().isEmpty()) {
-            // For ten seconds, an unreachable site counts as a brief link failure and is not
-            // reported as a problem.
-            boolean heard = status.members().stream()
-                    .anyMatch(m -> m.reachable() && m.site().equals(status.activeSite()));
-            return heard
+            return hearsActiveSite(status)
                     ? "Nothing needs attention.\n"
                     : "Site %s, which is active, did not answer just now: try again in ten seconds.\n"
                             .formatted(status.activeSite());

@@ -58,7 +58,7 @@ public final class OwnerHealthChecks {
                 new Need(
                         "orphaned",
                         "owner " + name,
-                        "The clients of owner %s are orphaned: none of its members is a user of the portal"
+                        "The clients of owner %s are orphaned: none of its members is a user of the portal. Make them users (holdfast user add), or name one who is"
                                 .formatted(name),
                         "holdfast owner set " + name + " --person USER");
             case PORTAL_ENDS ->

@@ -171,7 +171,7 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
                                         "l1",
                                         "local",
                                         "127.10.11.44:8443",
-                                        true,
+                                        hearsLeader,
                                         "ACTIVE",
                                         true,
                                         "1.local",
@@ -640,6 +640,8 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
     public ReconcileView reconcileReport() {
         return answer("reconcile", returned);
     }
+
+    public volatile boolean hearsLeader = true;
 
     /** What {@link #reconcileReport} answers. */
     public volatile ReconcileView returned = ReconcileView.NONE;
