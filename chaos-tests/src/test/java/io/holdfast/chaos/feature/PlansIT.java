@@ -14,6 +14,7 @@ import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -241,9 +242,7 @@ class PlansIT {
         String diff = said.replaceFirst("(?s).*See: holdfast (diff \\S+ --from [\\w-]+).*", "$1");
         assertThat(cluster.says(0, (diff + " --passphrase-file " + cluster.passphrase).split(" ")))
                 .contains("too-late");
-        assertThat(cluster.says(5, "status")).contains("Production lacks", "now on hold");
-        cluster.awaitStatus(status -> status.replication().equals("SYNC"));
-        cluster.says(3, "plan", "run", "shop", "--to", "local", "--yes");
+        assertThat(cluster.says(5, "status")).contains("Production may lack", "now on hold");
         assertThat(cluster.says(0, "reconcile")).contains("holdfast reconcile release crit");
         cluster.says(0, "reconcile", "release", "crit", "--yes");
         assertThat(needs()).doesNotContain("late-backup");
@@ -264,6 +263,26 @@ class PlansIT {
         cluster.says(0, "client", "confirm", "crit");
         cluster.says(0, "plan", "run", "shop", "--to", "local", "--yes");
         assertThat(cluster.folder.resolve("local/orders")).hasContent("1\n2");
+    }
+
+    @Test
+    void aFailbackHoldsWhatIsOnAStandInThatNeverEnteredService() throws Exception {
+        cluster.says(0, "switchover", "--to", "dr", "--yes");
+        cluster.sh("echo stranded >>dr/orders");
+        UUID stranded = cluster.backup();
+        cluster.awaitStatus(status -> status.replication().equals("SYNC"));
+        assertThat(needs()).doesNotContain("late-backup");
+
+        cluster.says(0, "switchover", "--to", "local", "--yes");
+
+        cluster.awaitStatus(status ->
+                status.replication().equals("SYNC") && status.needs().toString().contains("now on hold"));
+        assertThat(cluster.says(5, "status")).contains("may lack what client crit wrote at dr", "restore " + stranded);
+        assertThat(cluster.says(1, "plan", "run", "shop", "--to", "local", "--yes"))
+                .contains("Its last backup is held");
+        cluster.says(0, "reconcile", "release", "crit", "--yes");
+        cluster.says(0, "plan", "run", "shop", "--to", "local", "--yes");
+        assertThat(needs()).doesNotContain("late-backup");
     }
 
     @Test

@@ -262,6 +262,12 @@ final class ClientModel {
         return backups.stream().filter(backup -> backup.late).toList();
     }
 
+    /** The last backup of a machine that has not entered service is held once the other site is active. */
+    boolean mayBeLeftBehind(Backup backup) {
+        int next = backups.indexOf(backup) + 1;
+        return !backup.confirmed && (next == backups.size() || backups.get(next).machine != backup.machine);
+    }
+
     boolean isStoppedByLateBackup(Site machine) {
         return lateBackups().stream().anyMatch(backup -> backup.machine == machine);
     }

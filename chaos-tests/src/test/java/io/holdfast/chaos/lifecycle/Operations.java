@@ -199,6 +199,7 @@ final class Operations {
                                 && !client.newest().equals(Optional.of(backup))
                                 && backup.hold == null
                                 && !backup.late
+                                && !client.mayBeLeftBehind(backup)
                                 && client.model.lock == null,
                         (client, backup) -> {
                             backup.expired = true;

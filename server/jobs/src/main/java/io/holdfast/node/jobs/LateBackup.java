@@ -18,13 +18,13 @@ import java.util.stream.Stream;
 
 /**
  * A backup, or shipped WAL, whose changes production lacks because the client's other machine has entered service without it. It came
- * back from a lost site, or a move made it of the machine that it had left. Pure.
+ * back from a lost site, or is the last one of a machine that a move or failback has left. Pure.
  *
  * @param machine the site of the machine that it is of
  * @param sources those of its sources that production lacks
  * @param fromMicros up to when production has this machine's data
  * @param untilMicros up to when the backup has it
- * @param byMove whether a move made it
+ * @param isLeftBehind whether it is of a machine that the cluster has left in good order. Such a backup may have no change
  */
 public record LateBackup(
         UUID piece,
@@ -33,7 +33,7 @@ public record LateBackup(
         List<String> sources,
         long fromMicros,
         long untilMicros,
-        boolean byMove) {
+        boolean isLeftBehind) {
     public LateBackup {
         sources = List.copyOf(sources);
     }
@@ -41,15 +41,20 @@ public record LateBackup(
     LateBackup withSources(List<String> more) {
         List<String> all =
                 Stream.concat(sources.stream(), more.stream()).distinct().toList();
-        return new LateBackup(piece, client, machine, all, fromMicros, untilMicros, byMove);
+        return new LateBackup(piece, client, machine, all, fromMicros, untilMicros, isLeftBehind);
     }
 
     /** Finds a client's late backups among its jobs, until their machine serves again. {@link LateBackupHolds} remembers them longer. */
     static Stream<LateBackup> find(ClusterState state, UUID client) {
-        return state.jobsOf(client).stream()
+        List<LateBackup> returned = state.jobsOf(client).stream()
                 .filter(job -> hasSourceData(job) && !job.isExpired())
                 .filter(job -> (job.recovered() || job.isProtected()) && wasAtLostSite(state, job))
-                .flatMap(job -> of(state, job).stream());
+                .flatMap(job -> of(state, job).stream())
+                .toList();
+        return Stream.concat(
+                returned.stream(),
+                UnconfirmedWork.lastBackup(state, client, state.epoch().site().peer()).stream()
+                        .filter(left -> returned.stream().noneMatch(late -> late.piece.equals(left.piece))));
     }
 
     private static boolean hasSourceData(JobRecord job) {
@@ -97,7 +102,7 @@ public record LateBackup(
     }
 
     /** When the job's site became active. */
-    private static long startMicros(ClusterState state, JobRecord job) {
+    static long startMicros(ClusterState state, JobRecord job) {
         return state.epochs().stream()
                 .filter(epoch -> epoch.change().epoch().equals(job.epoch()))
                 .mapToLong(EpochRecord::timeMicros)

@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
 /**
  * Says what production lacks of one client, from when to when, and how to get it. Reports, restores and plans all use these words. Pure.
  *
- * @param backups not empty; newest first
+ * @param backups not empty; in the order of {@link LateBackupHolds#unreleased}
  * @param allHeld whether each has its hold yet
  */
 public record LateBackupAdvice(String client, List<LateBackup> backups, boolean allHeld) {
@@ -42,8 +42,9 @@ public record LateBackupAdvice(String client, List<LateBackup> backups, boolean 
 
     /** What is lacking, and how to get it. */
     public String problem() {
-        return "Production lacks what client %s wrote at %s from %s to %s, in %s. That is kept in %s, %s. To get it: %s"
+        return "Production %s what client %s wrote at %s from %s to %s, in %s. That is kept in %s, %s. To get it: %s"
                 .formatted(
+                        backups.getFirst().isLeftBehind() ? "may lack" : "lacks",
                         client,
                         backups.getFirst().machine().word(),
                         second(backups.stream()
@@ -73,13 +74,13 @@ public record LateBackupAdvice(String client, List<LateBackup> backups, boolean 
         return Micros.toInstant(micros).truncatedTo(ChronoUnit.SECONDS);
     }
 
-    /** Restores the newest backup of each source beside production. */
+    /** Restores the newest backup of each source, machine and kind beside production. */
     private String restoreCommands() {
         Set<String> seen = new HashSet<>();
         Set<String> commands = new LinkedHashSet<>();
         for (LateBackup late : backups) {
             for (String source : late.sources()) {
-                if (seen.add(LateBackup.serverOf(source))) {
+                if (seen.add(late.machine() + " " + late.isLeftBehind() + " " + LateBackup.serverOf(source))) {
                     commands.add("holdfast restore " + restoreArguments(late.piece(), source));
                 }
             }

@@ -36,7 +36,7 @@ public final class LateBackupHolds {
         return unreleased(state, notes(state, ""), findAll(state));
     }
 
-    /** A client's late backups that nobody has released, newest first. */
+    /** A client's late backups that nobody has released: those of a lost site first, and each kind newest first. */
     public static List<LateBackup> unreleased(ClusterState state, UUID client) {
         return unreleased(
                 state,
@@ -49,7 +49,9 @@ public final class LateBackupHolds {
         Set<UUID> holds = noted.isEmpty() ? Set.of() : holdIds(state);
         return Stream.concat(noted.stream().filter(late -> holds.contains(late.hold())), except(found, noted))
                 .filter(late -> state.pendingExpiry(late.hold()).isEmpty())
-                .sorted(Comparator.comparingLong(LateBackup::untilMicros).reversed())
+                .sorted(Comparator.comparing(LateBackup::isLeftBehind)
+                        .thenComparing(Comparator.comparingLong(LateBackup::untilMicros)
+                                .reversed()))
                 .toList();
     }
 
@@ -112,7 +114,9 @@ public final class LateBackupHolds {
     }
 
     private static List<LateBackup> findAll(ClusterState state) {
-        if (state.epochs().stream().noneMatch(epoch -> epoch.change().kind().isFailover())) {
+        if (state.epochs().stream()
+                .noneMatch(epoch -> epoch.change().epoch().site() == Site.DR
+                        || epoch.change().kind().isFailover())) {
             return List.of();
         }
         return StateQueries.of(state).clients().stream()
@@ -151,8 +155,8 @@ public final class LateBackupHolds {
                         Long.toString(late.fromMicros()),
                         "until",
                         Long.toString(late.untilMicros()),
-                        "byMove",
-                        Boolean.toString(late.byMove())));
+                        "leftBehind",
+                        Boolean.toString(late.isLeftBehind())));
     }
 
     private static LateBackup fromNote(Map<String, String> note) {
@@ -163,7 +167,7 @@ public final class LateBackupHolds {
                 field(note, "sources").lines().toList(),
                 Long.parseLong(field(note, "from")),
                 Long.parseLong(field(note, "until")),
-                Boolean.parseBoolean(note.get("byMove")));
+                Boolean.parseBoolean(note.get("leftBehind")));
     }
 
     private static String field(Map<String, String> note, String key) {

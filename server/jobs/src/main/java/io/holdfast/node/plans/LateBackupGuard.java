@@ -36,9 +36,9 @@ public final class LateBackupGuard {
             }
         }
         List<LateBackup> passedOver = LateBackupHolds.unreleased(state).stream()
-                // What a move has left behind is known and held, and must not delay a
+                // What was left behind is held and may have no change, and must not delay a
                 // recovery.
-                .filter(late -> !late.byMove() || run.mode() == RunMode.MOVE)
+                .filter(late -> !late.isLeftBehind())
                 .filter(late -> takeovers.stream().anyMatch(task -> replaces(task, late)))
                 .toList();
         List<LateBackupAdvice> advice = LateBackupAdvice.of(state, passedOver);

@@ -1,8 +1,10 @@
 package io.holdfast.node.plans;
 
+import io.holdfast.common.TerminalEscaper;
 import io.holdfast.node.api.BrowseApi.ChangeList;
 import io.holdfast.node.api.BrowseApi.PathChange;
 import io.holdfast.node.api.PlanRun.TaskState;
+import io.holdfast.node.state.MachineFiles;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.SourceKind;
 import io.holdfast.standard.WalSource;
@@ -61,13 +63,14 @@ final class LateWrites {
         }
         return new TaskResult(
                 TaskState.WARNING,
-                "The old machine has written after the last backup: %s. That is kept as backup %s. See: holdfast diff %2$s --from %s. The first is %s"
+                "The old machine has written after the last backup: %s. That is kept as backup %s. See: holdfast diff %s --from %s. The first is %s"
                         .formatted(
                                 changes.totals().stream()
                                         .filter(total -> !total.kind().equals("metadata"))
                                         .map(total -> total.count() + " " + total.kind())
                                         .collect(Collectors.joining(", ")),
                                 late,
+                                TerminalEscaper.shellQuote(late + ":" + source),
                                 restored,
                                 written.getFirst().path()));
     }

@@ -8,6 +8,7 @@ import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.api.PlanRun.Task;
 import io.holdfast.node.api.PlanRun.TaskState;
 import io.holdfast.node.api.RunMode;
+import io.holdfast.node.state.MachineFiles;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;

@@ -6,6 +6,7 @@ import io.holdfast.node.api.PlanApi;
 import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.api.WarmCopyView;
 import io.holdfast.node.state.FoundGuests;
+import io.holdfast.node.state.MachineFiles;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;

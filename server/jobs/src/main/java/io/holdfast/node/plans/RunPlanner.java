@@ -7,6 +7,8 @@ import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.api.PlanRun.Kind;
 import io.holdfast.node.api.PlanRun.Task;
 import io.holdfast.node.api.RunMode;
+import io.holdfast.node.jobs.UnconfirmedWork;
+import io.holdfast.node.state.MachineFiles;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
@@ -203,7 +205,8 @@ public final class RunPlanner {
         }
         for (Plans.Target target : allTargets().toList()) {
             target.sources().stream()
-                    .filter(source -> UnconfirmedWork.isPossible(queries.state(), target.client(), source, site.peer()))
+                    .filter(source -> UnconfirmedWork.isLeftByMove(
+                            queries.state(), target.client().id(), site.peer(), source))
                     .forEach(source -> add(Kind.LAST_BACKUP, target.client(), site.peer(), source, Duration.ZERO));
         }
         endStage("unconfirmed machines at " + site.peer().word(), null);

@@ -5,6 +5,7 @@ import io.holdfast.node.jobs.JobMachine;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.state.BackupMarks;
 import io.holdfast.node.state.FoundGuests;
+import io.holdfast.node.state.MachineFiles;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;

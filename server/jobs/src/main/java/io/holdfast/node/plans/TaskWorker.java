@@ -187,7 +187,7 @@ final class TaskWorker {
             return seekLateWrites(client);
         }
         if (task.leavesUnconfirmedData()) {
-            return UnconfirmedWork.refusal(client.name(), machine);
+            return RestoreRules.refusalOfUnconfirmedWork(client.name(), machine, queries.activeSite());
         }
         return switch (task.kind()) {
             case STOP, SHUTDOWN, START, CHECK -> act(client);
@@ -287,7 +287,7 @@ final class TaskWorker {
             }
             case UNTESTABLE -> TaskResult.failed("Not tested: this machine is in service");
             case KEEP_OWN_FILES -> TaskResult.done("Not restored: this machine keeps its own");
-            case FOREIGN_FILES -> MachineFiles.refusal(client.name(), source);
+            case FOREIGN_FILES -> RestoreRules.refusalOfMachineFiles(client.name(), source);
             case OTHER_MACHINE_RUNS ->
                 TaskResult.failed(
                         "Its machine at %s is in service and still answers, so it may have newer data. Skip this to leave it there, or shut that machine off and retry. To move it without loss: holdfast plan run %s --to %s"

@@ -200,12 +200,8 @@ class LateBackupTest {
     }
 
     private void start(String source, Site machine, boolean test, boolean isWalUnlisted) {
-        check(test ? null : machine.word(), source, machine, test, isWalUnlisted);
-    }
-
-    private void check(String to, String source, Site machine, boolean test, boolean isWalUnlisted) {
-        var request =
-                new PlanApi.PlanStart(UUID.randomUUID(), "shop", test, to, false, null, false, false, null, false);
+        var request = new PlanApi.PlanStart(
+                UUID.randomUUID(), "shop", test, test ? null : machine.word(), false, null, false, false, null, false);
         var restore = new PlanRun.Task(
                 0,
                 PlanRun.Kind.RESTORE,
@@ -261,8 +257,7 @@ class LateBackupTest {
 
         assertThat(dr.state().holds()).hasSize(1);
         assertThat(advice()).contains("in /data, /more.", "now on hold");
-        check(null, "/data", Site.LOCAL, false, false);
-        assertThatThrownBy(() -> start("/data", Site.LOCAL, false, false)).hasMessageContaining("late backup");
+        start("/data", Site.LOCAL, false, false);
     }
 
     @Test

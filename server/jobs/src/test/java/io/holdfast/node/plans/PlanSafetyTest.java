@@ -9,6 +9,7 @@ import io.holdfast.node.api.PlanRun.TaskState;
 import io.holdfast.node.api.RunMode;
 import io.holdfast.node.plans.RestoreRules.Standing;
 import io.holdfast.node.plans.RestoreRules.Verdict;
+import io.holdfast.node.state.MachineFiles;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.Site;
 import java.util.List;
@@ -59,8 +60,8 @@ class PlanSafetyTest {
 
     @Test
     void nothingStartsWithoutAWholeMachinesData() {
-        assertThat(MachineFiles.refusal("db1", "/").state()).isEqualTo(TaskState.FAILED);
-        assertThat(MachineFiles.refusal("db1", "/etc").state()).isEqualTo(TaskState.WARNING);
+        assertThat(RestoreRules.refusalOfMachineFiles("db1", "/").state()).isEqualTo(TaskState.FAILED);
+        assertThat(RestoreRules.refusalOfMachineFiles("db1", "/etc").state()).isEqualTo(TaskState.WARNING);
     }
 
     @Test

@@ -1,6 +1,5 @@
-package io.holdfast.node.plans;
+package io.holdfast.node.state;
 
-import io.holdfast.node.api.PlanRun.TaskState;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Source;
 import java.util.List;
@@ -37,20 +36,7 @@ public final class MachineFiles {
     }
 
     /** Whether a source has the client's data too, so that no application may start without it. */
-    static boolean isWholeMachine(String source) {
+    public static boolean isWholeMachine(String source) {
         return source.equals("/");
-    }
-
-    /** The result of a task that was to restore such a source onto the other machine. */
-    static TaskResult refusal(String client, String source) {
-        if (isWholeMachine(source)) {
-            return TaskResult.failed(
-                    "Not restored: / would replace the other machine's system. Make the folders with data sources of their own. To recover now, restore each by hand, then: holdfast client confirm %s, and retry"
-                            .formatted(client));
-        }
-        return new TaskResult(
-                TaskState.WARNING,
-                "Not restored: each machine keeps its own accounts, keys, disks and addresses. Take what you need from: holdfast restore %1$s:%2$s --target FOLDER. Then: holdfast client confirm %1$s --source %2$s --always"
-                        .formatted(client, source));
     }
 }
