@@ -69,8 +69,8 @@ public final class BucketSettingsFile {
      * nothing if that fails.
      *
      * @return what the server can do
-     * @throws StoreException.ReadOnly when the prefix is another store's, this store's packs are elsewhere, or the bucket cannot
-     *     lock and the settings do not accept that
+     * @throws StoreException.ReadOnly when the prefix is another store's, this store's packs are elsewhere, or the bucket is in
+     *     Azure and the settings do not accept that
      */
     public static Bucket.Capabilities attach(Path folder, BucketSettings settings, Bucket.Opener opener)
             throws IOException {
@@ -88,13 +88,10 @@ public final class BucketSettingsFile {
             if (found.isPresent() ? !claim.permitsWrite(found.get()) : BucketPrefixClaim.hasPack(bucket, _ -> true)) {
                 throw prefixInUseError(settings);
             }
-            if (!capabilities.locks() && !settings.acceptsUnlocked()) {
+            if (settings.location().isAzure() && !settings.acceptsUnlocked()) {
                 throw new StoreException.ReadOnly(
-                        "%s, so whoever has its key can delete backups that a policy locks. Use an S3 bucket with object lock, or accept that with --accept-unlocked."
-                                .formatted(
-                                        settings.location().isAzure()
-                                                ? "Holdfast sets no locks in " + settings.location()
-                                                : settings.location() + " has no object lock"));
+                        "Holdfast sets no locks in %s, so whoever has its key can delete backups that a policy locks. Use an S3 bucket with object lock, or accept that with --accept-unlocked."
+                                .formatted(settings.location()));
             }
             new FolderPackBackend(folder, DiskIo.REAL).create();
             if (Files.notExists(folder.resolve(BucketPrefixClaim.FILE_NAME))) {

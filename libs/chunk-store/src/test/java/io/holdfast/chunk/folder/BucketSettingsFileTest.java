@@ -643,20 +643,18 @@ class BucketSettingsFileTest {
     }
 
     @Test
-    void aBucketThatCannotLockIsAttachedOnlyIfThatIsAccepted() throws Exception {
+    void anAzureContainerIsAttachedOnlyIfItsLackOfLocksIsAccepted() throws Exception {
         Path other = temp.resolve("other");
         MemoryBucket plain = new MemoryBucket(clock, false);
+        BucketSettings azure = BucketSettings.parse(settings.text().replace("s3://", "azure://acme/"));
 
-        assertThatThrownBy(() -> BucketSettingsFile.attach(other, withoutAcceptance(settings), _ -> plain))
+        assertThatThrownBy(() -> BucketSettingsFile.attach(other, withoutAcceptance(azure), _ -> plain))
                 .hasMessageContaining("--accept-unlocked");
         assertThat(other).doesNotExist();
         assertThat(plain.items("")).isEmpty();
 
-        BucketSettingsFile.attach(other, settings, _ -> plain);
+        BucketSettingsFile.attach(other, azure, _ -> plain);
         assertThat(BucketSettingsFile.read(other).orElseThrow().acceptsUnlocked())
-                .isTrue();
-        assertThat(BucketSettingsFile.attach(folder, withoutAcceptance(settings), opener)
-                        .locks())
                 .isTrue();
     }
 
