@@ -54,7 +54,7 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
     <java.release>25</java.release>
-    <!-- The quick tests alone; profile 'all' has the others. See docs/testing.md. -->
+    <!-- The quick tests alone; profile 'all' has the others. See docs/dev/testing.md. -->
     <excludedGroups>slow</excludedGroups>
     <skipITs>true</skipITs>
     <!-- Micronaut 5 waits for a Data JDBC that resolves, and brings Jackson 3. -->
