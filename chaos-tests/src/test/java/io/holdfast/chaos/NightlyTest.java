@@ -23,7 +23,7 @@ class NightlyTest {
     void makeCheckout() throws Exception {
         run(0, """
                 mkdir -p ops/frozen; cp "$SOURCES/ops/nightly" ops; echo target >.gitignore
-                printf 'frozen-a 1 1 always\\nfrozen-b 900 1 docs\\n' >ops/checks.txt
+                printf 'frozen-a 1 gate build\\nfrozen-b 900 release shared\\n' >ops/checks.txt
                 printf '#!/bin/bash\\necho $1 >>target/begun; eval "${!1}"\\n' >ops/frozen/check; chmod +x ops/frozen/check
                 git init -q; git add .; git -c user.name=test -c user.email=test@example.org commit -qm first
                 """);
@@ -36,23 +36,27 @@ class NightlyTest {
         assertThat(run(1, "b='exit 77' ops/nightly"))
                 .contains("INCOMPLETE: 1 of 2 checks")
                 .doesNotContain("GREEN");
-        assertThat(run(1, "MINUTES=1 ops/nightly")).contains("INCOMPLETE: 1 of 2 checks");
-        assertThat(run(0, "MINUTES=1 ops/nightly --ci"))
-                .contains("INCOMPLETE: 1 of 2 checks")
-                .doesNotContain("GREEN");
+    }
+
+    @Test
+    void eachSetRunsWhole() throws Exception {
+        run(0, "echo 'frozen-c 90000 gate light' >>ops/checks.txt");
+
+        assertThat(run(0, "b=false ops/nightly --gate")).contains("GREEN: 2 of 2 checks");
+        assertThat(run(1, "c='exit 77' ops/nightly --gate")).contains("INCOMPLETE: 1 of 2 checks");
+        assertThat(run(1, "b=false ops/nightly --release")).contains("FAILED: frozen-b; 0 of 1 checks");
     }
 
     @Test
     void chaosRunsAndDrillsRunAlone() throws Exception {
         run(0, """
-                printf 'chaos-pool 1 1 docs\\ndrill-short 1 1 docs\\n' >>ops/checks.txt
+                printf 'chaos-pool 1 release alone\\ndrill-short 1 gate alone\\n' >>ops/checks.txt
                 printf '#!/bin/sh\\necho begin >>target/begun; sleep 1; echo end >>target/begun\\n' >ops/chaos; chmod +x ops/chaos
                 ln -s chaos ops/unshare; PATH=$PWD/ops:$PATH ops/nightly
                 """);
 
         assertThat(Files.readAllLines(checkout.resolve("target/begun")))
-                .startsWith("begin", "end", "begin", "end")
-                .contains("a", "b");
+                .containsExactly("a", "begin", "end", "begin", "end", "b");
     }
 
     @Test
@@ -89,16 +93,14 @@ class NightlyTest {
         interruptAfter("true");
 
         for (String command : List.of(
-                "MINUTES=55 ops/nightly dcos",
+                "ops/nightly dcos",
                 "ops/nightly SitseIT",
-                "MINUTES=55 ops/nightly frozen-c",
+                "ops/nightly frozen-c",
                 "ops/nightly chaos-polo",
                 "ops/nightly drill-p9",
-                "ops/nightly frozen-a --plan",
-                "ops/nightly --part 1x",
-                "ops/nightly --part 1 frozen-b",
-                "MINUTES=55m ops/nightly",
-                "SINCE=nope ops/nightly --plan")) {
+                "ops/nightly frozen-a --gate",
+                "ops/nightly --gate frozen-b",
+                "ops/nightly --gaet")) {
             run(2, command);
         }
 

@@ -20,9 +20,11 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A webhook hears of a failed backup, of the loss of the active site, of the failover and of the good end: of each once. */
+@Tag("gate")
 class AlertsIT {
     private static final String TOKEN = "T0KEN-of-the-hook";
     private static final String FAILED = "failed-backup: client crit";

@@ -11,10 +11,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** DR keeps its backups in Azurite. The local site is lost, and then DR's own disk. */
+@Tag("gate")
 class AzureIT {
     private static final String LOCATION = Azurite.CONTAINER + "/d1";
 

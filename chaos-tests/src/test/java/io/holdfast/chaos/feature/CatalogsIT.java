@@ -25,10 +25,12 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Two catalogs at local, one of them on MariaDB, and one at DR: through silence, a move, a disaster and the way home. */
+@Tag("gate")
 class CatalogsIT {
     private static final String SE_HOST = "127.61.1.46";
     private static final List<String> LOCAL = List.of("l1", "l2", "l3");

@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A client moves to another dedup domain, and keeps its older backups. */
@@ -23,6 +24,7 @@ class DedupDomainIT {
     private SmallCluster cluster;
 
     @Test
+    @Tag("gate")
     void aMovedClientSharesNothingAndKeepsItsOlderBackups() throws Exception {
         try (SmallCluster started = new SmallCluster()) {
             cluster = started;

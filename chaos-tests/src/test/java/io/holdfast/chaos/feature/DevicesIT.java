@@ -20,12 +20,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Smart homes: a model house of two devices, and two new houses. Those in the north keep
  * their settings in a folder, those in the south behind a REST interface. They have the example addresses, so it needs root.
  */
+@Tag("gate")
 class DevicesIT {
     private static final String NORTH = "Acme Corp. climate control model: xyz User info: North";
     private static final String SOUTH = "Acme Corp. climate control model: xyz User info: South";

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -46,6 +47,7 @@ class EnrolmentIT {
     }
 
     @Test
+    @Tag("gate")
     void allJoinByALineAndNothingOfLocalIsNeededAfterwards() throws Exception {
         AotTraining.prepare(System.out::println);
         processes = new ClusterProcesses(temp.resolve("logs"), () -> {});

@@ -16,6 +16,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
@@ -111,6 +112,7 @@ class IdentifiersIT {
 
     @Test
     @Order(1)
+    @Tag("gate")
     void aFolderIsReadOfADeviceAndOfAnotherSystem() throws Exception {
         sh("""
                 mkdir -p lun/xyz nas/xyz; echo by fibre > lun/xyz/a; echo by proxy > nas/xyz/a
@@ -134,6 +136,7 @@ class IdentifiersIT {
 
     @Test
     @Order(2)
+    @Tag("gate")
     void anOutputIsObeyedOrRefused() {
         String output = filled(OUTPUT, own.client());
         for (String wrong : new String[] {

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 
@@ -97,6 +98,7 @@ class ImportIT {
     }
 
     @Test
+    @Tag("gate")
     void aBorgArchiveRestoresIdenticallyAndComesOnce() throws Exception {
         sh(
                 0,
@@ -124,6 +126,7 @@ class ImportIT {
     }
 
     @Test
+    @Tag("gate")
     void aClusterOfFormat1ComesWithClientsPoliciesAndHolds() throws Exception {
         String command = "import holdfast-1 hf-frozen/cl --old-passphrase-file hf-frozen/pass";
         assertThat(sh(0, "tar -xf $KIT/../../ops/frozen/samples/format-1.tar.zst; " + command))

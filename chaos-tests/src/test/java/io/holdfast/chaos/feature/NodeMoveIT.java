@@ -10,9 +10,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Nodes change their addresses, with their disks or by a recovery. The agents run on all the while, and are never enrolled again. */
+@Tag("gate")
 class NodeMoveIT {
     @Test
     void nodesMoveAndKeepTheirBackups() throws Exception {

@@ -11,9 +11,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.UUID;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** One client and another's data: theirs alone, but for whoever has the passphrase. */
+@Tag("gate")
 class OtherClientIT {
     @Test
     void onlyThePassphraseGivesOneClientsDataToAnother() throws Exception {

@@ -38,9 +38,11 @@ import java.util.UUID;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A data owner's days in a real {@link Chromium}, at a portal that the {@code holdfast} script has started; and what its thief gains. */
+@Tag("gate")
 class PortalIT extends PortalFixture {
     private static final String HOST = "127.67.3.1";
     private static final String PORTAL = "https://" + HOST + ":8686";

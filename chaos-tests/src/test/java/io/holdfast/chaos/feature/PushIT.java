@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -30,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A machine becomes a client by one file. Methods and agents then arrive by push, also when the local site is lost. The agents
  * are real processes; needs {@code tar}, {@code sha256sum} and a kernel with Landlock.
  */
+@Tag("gate")
 class PushIT {
     private static final Path EXAMPLE = Path.of("../media-agent/examples/tar");
 

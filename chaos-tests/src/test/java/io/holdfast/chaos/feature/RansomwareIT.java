@@ -19,9 +19,11 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Attacks and ordinary days on real files. Prints the figures of docs/ransomware.md. */
+@Tag("gate")
 class RansomwareIT extends ConsoleFixture {
     private static final String NODE = "127.66.6.1";
 

@@ -58,6 +58,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
@@ -307,6 +308,7 @@ class RehearsalIT {
 
     @Test
     @Order(1)
+    @Tag("gate")
     void aRehearsalLeavesAReportAndNothingElse() throws Exception {
         Recorded recorded = recorded();
         Map<String, Integer> decisions = decisions();

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
@@ -138,6 +139,7 @@ class RoamingIT {
 
     @Test
     @Order(1)
+    @Tag("gate")
     void ordersAndRestoresNeedNoOpenPort() throws Exception {
         cluster.says(0, "backup", "ada");
 

@@ -9,9 +9,11 @@ import io.holdfast.node.api.Level;
 import io.holdfast.node.api.StatusView;
 import java.util.List;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** One site, then two, then a witness, and back, without a file that is edited. */
+@Tag("gate")
 class SitesIT {
     @Test
     void aClusterGrowsAndShrinksWhileItWorks() throws Exception {

@@ -29,10 +29,12 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Gives a cluster every kind of secret, lets it use them and fail, and reads its support bundles. */
+@Tag("gate")
 class SupportBundleIT {
     private static final List<String> NODE_FILES = List.of(
             "health.json", "metrics.json", "node.log", "settings.json", "status.json", "system.json", "threads.txt");

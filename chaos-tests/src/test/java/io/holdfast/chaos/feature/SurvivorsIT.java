@@ -13,9 +13,11 @@ import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Only the local backup server dies. DR goes on with the clients that are alive, and names the others. */
+@Tag("gate")
 class SurvivorsIT extends ConsoleFixture {
     private static final String LOCAL = "127.66.7.1";
     private static final String DR = "127.66.7.2";

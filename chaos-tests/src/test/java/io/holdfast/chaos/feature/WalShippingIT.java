@@ -19,6 +19,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
@@ -138,6 +139,7 @@ class WalShippingIT {
 
     @Test
     @Order(1)
+    @Tag("gate")
     void noSlotIsMadeThatCouldFillTheDisk() throws Exception {
         JobView warned = cluster.ended(cluster.holdfast.startBackup("crit").id());
 
@@ -157,6 +159,7 @@ class WalShippingIT {
 
     @Test
     @Order(2)
+    @Tag("gate")
     void anyMomentOfTheRunningJobCanBeRestored() throws Exception {
         insert("a");
         Instant first = nextSecond();
