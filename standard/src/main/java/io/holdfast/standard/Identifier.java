@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * An input or output identifier: {@code host:port?METHOD:params?location}. It says which
@@ -141,6 +142,25 @@ public record Identifier(Endpoint endpoint, String method, List<Param> params, S
     /** Whether any positional parameter has exactly this value. */
     public boolean has(String positional) {
         return params.contains(new Param.Positional(positional));
+    }
+
+    /** Returns the values of all params with this key. */
+    public List<String> values(String key) {
+        return params.stream()
+                .filter(param ->
+                        param instanceof Param.KeyValue pair && pair.key().equals(key))
+                .map(Param::value)
+                .toList();
+    }
+
+    /** Returns a copy that has these params instead. */
+    public Identifier withParams(List<Param> others) {
+        return new Identifier(endpoint, method, others, location);
+    }
+
+    /** Returns a copy that also has these params. */
+    public Identifier plus(List<Param> more) {
+        return withParams(Stream.concat(params.stream(), more.stream()).toList());
     }
 
     /**

@@ -110,7 +110,7 @@ public record RestoreSpec(
 
     /** Reads the output of a restore job. */
     public static RestoreSpec of(Job restore) {
-        return of(restore.pairs().getFirst().output());
+        return of(restore.output());
     }
 
     private static RestoreSpec of(Source target) {
@@ -199,7 +199,7 @@ public record RestoreSpec(
     }
 
     private static Identifier withParams(Identifier old, Stream<Param> params) {
-        return new Identifier(old.endpoint(), old.method(), params.toList(), old.location());
+        return old.withParams(params.toList());
     }
 
     public boolean has(Flag flag) {

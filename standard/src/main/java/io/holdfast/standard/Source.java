@@ -190,14 +190,10 @@ public record Source(String method, String what, List<Param> params) {
 
     /** Returns a restore's output identifier without restore options, leaving only the destination. */
     public static Identifier where(Identifier output) {
-        return new Identifier(
-                output.endpoint(),
-                output.method(),
-                output.params().stream()
-                        .filter(p -> !RESTORE_OPTIONS.contains(
-                                p instanceof KeyValue(String key, String _) ? key + ":" : p.value()))
-                        .toList(),
-                output.location());
+        return output.withParams(output.params().stream()
+                .filter(p ->
+                        !RESTORE_OPTIONS.contains(p instanceof KeyValue(String key, String _) ? key + ":" : p.value()))
+                .toList());
     }
 
     /** The method as it appears in an identifier. */

@@ -33,14 +33,10 @@ record UndoCopyBackup(Method.Transfer transfer) implements Method.Transfer {
         Identifier target = backup.input();
         Method method = methods.findByName(Source.of(target).map(Source::word).orElse(Source.FILES))
                 .orElseGet(() -> methods.forSource(target));
-        Identifier input = new Identifier(
-                target.endpoint(),
-                target.method(),
-                target.params().stream()
-                        .filter(param -> method.sourceParameters().takes(param)
-                                || !method.targetParameters().takes(param))
-                        .toList(),
-                target.location());
+        Identifier input = target.withParams(target.params().stream()
+                .filter(param -> method.sourceParameters().takes(param)
+                        || !method.targetParameters().takes(param))
+                .toList());
         Method.Backup reading =
                 new Method.Backup(input, backup.piece(), backup.keys(), false, backup.epoch(), backup.order());
         UndoFolder folder = UndoFolder.of(home, WireCodec.uuid(backup.order().getUndoOf(), "job id"));

@@ -4,6 +4,7 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.JobKind;
 import io.holdfast.standard.WalSource;
@@ -99,6 +100,29 @@ public record JobRecord(
 
     public UUID id() {
         return job.id();
+    }
+
+    public Identifier input() {
+        return job.input();
+    }
+
+    public Identifier output() {
+        return job.output();
+    }
+
+    /** The identifier that names the client: a backup's input, or a restore's output. */
+    public Identifier clientEnd() {
+        return isBackup() ? input() : output();
+    }
+
+    /** The identifier that names the storage: a backup's output, or a restore's input. */
+    public Identifier storageEnd() {
+        return isBackup() ? output() : input();
+    }
+
+    /** See {@link Job#piece}. */
+    public Optional<UUID> piece() {
+        return job.piece();
     }
 
     /** Returns how long an ended job spent transferring data, excluding a restore test's checks. */

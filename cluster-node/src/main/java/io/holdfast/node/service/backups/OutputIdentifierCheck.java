@@ -1,7 +1,6 @@
 package io.holdfast.node.service.backups;
 
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.standard.Identifier;
@@ -18,11 +17,10 @@ public final class OutputIdentifierCheck {
 
     /** Refuses an output that matches neither the logical nor the physical form of the planned one. */
     public static void check(StateQueries queries, Client client, Job planned, Identifier typed) {
-        Identifier logical = JobPlanner.location(planned);
+        Identifier logical = planned.output();
         String folder = queries.device(client).folder();
         if (!matches(typed, logical, folder) && !matches(typed, queries.toPhysical(logical), folder)) {
-            Identifier meant =
-                    new Identifier(logical.endpoint(), logical.method(), comparableParams(logical), logical.location());
+            Identifier meant = logical.withParams(comparableParams(logical));
             throw ApiException.refused(
                     "The backups of client %s go to %s, not to %s; nothing was started"
                             .formatted(client.name(), meant, typed),

@@ -20,7 +20,7 @@ import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.SealedPiece;
 import io.holdfast.node.jobs.AgentReportTruncator;
-import io.holdfast.node.jobs.DeviceSettingsJobRunner;
+import io.holdfast.node.jobs.DeviceSettingsExecutor;
 import io.holdfast.node.jobs.DrProtectionRecorder;
 import io.holdfast.node.jobs.JobOrderFactory;
 import io.holdfast.node.jobs.JobPlanner;
@@ -166,7 +166,7 @@ public final class PieceService implements PieceApi, CatalogApi {
         Base64.Encoder base64 = Base64.getEncoder();
         try {
             if (row.record().optional().containsKey(TagRule.FIELD)) {
-                SettingsPiece all = DeviceSettingsJobRunner.fetch(rpcClients, queries, row);
+                SettingsPiece all = DeviceSettingsExecutor.fetch(rpcClients, queries, row);
                 return new SealedPiece(
                         id,
                         base64.encodeToString(all.getHeader().toByteArray()),

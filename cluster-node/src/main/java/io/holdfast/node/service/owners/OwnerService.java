@@ -209,7 +209,7 @@ public final class OwnerService implements OwnerApi {
             throw refusal(
                     "job " + id + " is not a completed restore test", "Start a test in the portal, and wait for it");
         }
-        PieceView piece = pieces.piece(JobPlanner.pieceOf(job.job()).orElseThrow());
+        PieceView piece = pieces.piece(job.piece().orElseThrow());
         return new RestoreTest(
                 id,
                 piece.client(),

@@ -148,7 +148,7 @@ public final class StreamBackup {
         List<Identifier.Param> params = all.params().stream()
                 .filter(p -> !Source.isNamed(p.value()) && !p.value().equals("/"))
                 .toList();
-        Identifier input = new Identifier(all.endpoint(), all.method(), params, all.location());
+        Identifier input = all.withParams(params);
         Method.Transfer files = methods.forSource(input)
                 .source(new Method.Backup(
                         input, specWithDumps(), backup.keys(), backup.incremental(), backup.epoch(), backup.order()));

@@ -53,20 +53,25 @@ public abstract sealed class RemoteException extends IOException {
 
     /** The request had no effect, but may succeed later. Retry for a limited time. */
     public static final class Unavailable extends RemoteException {
-        private static final String NOT_SENT_PREFIX = "Cannot connect: ";
+        private final boolean fromServer;
 
         public Unavailable(String message, @Nullable Throwable cause) {
+            this(message, cause, true);
+        }
+
+        private Unavailable(String message, @Nullable Throwable cause, boolean fromServer) {
             super(message, cause);
+            this.fromServer = fromServer;
         }
 
         /** Returns the failure for a request that never reached the server, with the transport's reason. */
         static Unavailable notSent(String reason, @Nullable Throwable cause) {
-            return new Unavailable(NOT_SENT_PREFIX + reason, cause);
+            return new Unavailable("Cannot connect: " + reason, cause, false);
         }
 
         /** Whether the server itself reported this, rather than being unreachable. */
         public boolean fromServer() {
-            return !String.valueOf(getMessage()).startsWith(NOT_SENT_PREFIX);
+            return fromServer;
         }
     }
 

@@ -33,7 +33,7 @@ record WalCheckpointAdopter(RaftClusterStateStore stateStore, NodeRpcClients rpc
 
     /** Adopts an interrupted job's last checkpoint from the active site's store. Idempotent. */
     void adoptInterrupted(StateQueries queries, JobRecord job) throws IOException {
-        Endpoint storage = queries.toPhysical(JobPlanner.output(job)).endpoint();
+        Endpoint storage = queries.toPhysical(job.output()).endpoint();
         Search search =
                 new Search(Set.of(job.id()), endedBefore(queries.state(), job.client(), job.openedMicros()), Set.of());
         for (PieceHeader checkpoint : lastCheckpoints(queries.state(), storage, search)) {

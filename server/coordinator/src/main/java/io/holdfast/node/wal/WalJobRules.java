@@ -1,7 +1,6 @@
 package io.holdfast.node.wal;
 
 import io.holdfast.node.jobs.JobMachine;
-import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.NamedSourcePlanner;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.DivergenceReport;
@@ -68,8 +67,7 @@ record WalJobRules(List<JobRecord> jobs, List<JobRecord> pieces, List<JobRecord>
                         .toList(),
                 state.jobsOf(client).stream()
                         .filter(JobRecord::isLiveBackup)
-                        .filter(job ->
-                                Source.allOf(JobPlanner.input(job)).contains(Source.parse(WalSource.baseOf(source))))
+                        .filter(job -> Source.allOf(job.input()).contains(Source.parse(WalSource.baseOf(source))))
                         .toList(),
                 WalSource.baseOf(source));
     }
@@ -165,7 +163,7 @@ record WalJobRules(List<JobRecord> jobs, List<JobRecord> pieces, List<JobRecord>
     }
 
     static String sourceOf(JobRecord job) {
-        return Source.place(JobPlanner.input(job));
+        return Source.place(job.input());
     }
 
     Optional<JobRecord> openJob() {

@@ -178,12 +178,10 @@ public final class WalShipping {
                 Instant.ofEpochSecond(Math.min(reported.getCoveredSecond(), 1L << 36)),
                 clock.instant());
         List<ChunkId> pending = known.pending();
-        Endpoint storage = JobPlanner.output(job).endpoint();
+        Endpoint storage = job.output().endpoint();
         if (!domainsByJob.containsKey(job.id())) {
             rpcClients
-                    .findPiece(
-                            queries.toPhysical(JobPlanner.output(job)).endpoint(),
-                            WireCodec.chunkId(reported.getCheckpoint()))
+                    .findPiece(queries.toPhysical(job.output()).endpoint(), WireCodec.chunkId(reported.getCheckpoint()))
                     .ifPresent(
                             piece -> domainsByJob.put(job.id(), piece.header().domain()));
         }
@@ -267,7 +265,7 @@ public final class WalShipping {
                         queries,
                         report,
                         client.id(),
-                        JobPlanner.location(plan(queries, client, source)).endpoint());
+                        plan(queries, client, source).output().endpoint());
             }
             List<PieceHeader> awaited = new ArrayList<>();
             for (PieceHeader checkpoint : found) {

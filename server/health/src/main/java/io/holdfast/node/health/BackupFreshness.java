@@ -213,7 +213,7 @@ public final class BackupFreshness {
                     && !(JobMachine.isOnOtherMachine(job)
                             && MachineHealthChecks.unconfirmedSources(state, client)
                                     .isEmpty())
-                    && JobPlanner.coversAllSources(JobPlanner.input(job), client.view())) {
+                    && JobPlanner.coversAllSources(job.input(), client.view())) {
                 return Optional.of(job);
             }
         }

@@ -92,7 +92,7 @@ public final class ApiViewFactory {
                 job.level().isEmpty() ? null : job.level(),
                 job.client(),
                 clientName,
-                JobPlanner.pieceOf(job.job()).orElse(null),
+                job.piece().orElse(null),
                 job.epoch().toString(),
                 Moment.of(job.openedMicros()),
                 ended ? Moment.of(job.endedMicros()) : null,
@@ -119,7 +119,7 @@ public final class ApiViewFactory {
     private static IdentifierView input(StateQueries queries, JobRecord job, Job.Pair pair) {
         return job.isBackup()
                 ? JobMachine.addressResolver(queries, job).view(pair.input())
-                : JobPlanner.pieceOf(job.job())
+                : job.piece()
                         .map(piece -> queries.viewForRead(pair.input(), piece))
                         .orElseGet(() -> queries.view(pair.input()));
     }
@@ -335,7 +335,8 @@ public final class ApiViewFactory {
     private static Optional<String> output(StateQueries queries, StateQueries.Client client) {
         try {
             UUID none = new UUID(0, 0);
-            Identifier output = JobPlanner.location(JobPlanner.backup(queries, client, "/", none, none));
+            Identifier output =
+                    JobPlanner.backup(queries, client, "/", none, none).output();
             return Optional.of(output.toString().replace(",piece:" + none, ""));
         } catch (ApiException e) {
             LOG.debug("client {} has no output to show: {}", client.name(), e.getMessage());
@@ -459,7 +460,7 @@ public final class ApiViewFactory {
                 job.id(),
                 job.client(),
                 clientName(state, job.client()),
-                JobPlanner.pieceOf(job.job()).orElse(null),
+                job.piece().orElse(null),
                 open ? "OPEN" : "UNPROTECTED",
                 Moment.of(job.openedMicros()),
                 job.endedMicros() == 0 ? null : Moment.of(job.endedMicros()),
@@ -475,7 +476,7 @@ public final class ApiViewFactory {
                 job.id(),
                 job.client(),
                 clientName(state, job.client()),
-                JobPlanner.pieceOf(job.job()).orElse(null),
+                job.piece().orElse(null),
                 "UNSEEN",
                 Moment.of(job.openedMicros()),
                 Moment.of(job.endedMicros()),

@@ -200,13 +200,13 @@ public final class JobQueries {
                             && source(other).equals(source(job)))
                     .findFirst();
         }
-        return JobPlanner.pieceOf(job.job())
+        return job.piece()
                 .filter(_ -> JobPlanner.writesWholePiece(job.job()))
                 .flatMap(piece -> JobPlanner.findBackupJob(state, piece));
     }
 
     private static String source(JobRecord job) {
-        return Source.place(JobPlanner.input(job));
+        return Source.place(job.input());
     }
 
     /** How many jobs of its client and kind have failed in a row, up to this one. */

@@ -16,7 +16,7 @@ import io.holdfast.node.api.GroupRestoreApi.DeviceResult;
 import io.holdfast.node.grouprestore.GroupRestoreRecord.Device;
 import io.holdfast.node.jobs.AgentReportTruncator;
 import io.holdfast.node.jobs.DeviceConnection;
-import io.holdfast.node.jobs.DeviceSettingsJobRunner;
+import io.holdfast.node.jobs.DeviceSettingsExecutor;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.standard.ClientResource;
@@ -98,7 +98,7 @@ final class DeviceRestoreSteps {
             String tag = connection
                     .read(ReadSettingsRequest.newBuilder().setIdentifier(read.toString()))
                     .getTag();
-            Optional<String> tagProblem = DeviceSettingsJobRunner.findTagProblem(view, tag);
+            Optional<String> tagProblem = DeviceSettingsExecutor.findTagProblem(view, tag);
             if (tagProblem.isPresent()) {
                 alarms.raise("client " + view.name(), SecurityAlarmSink.FALSE_REPORT, tagProblem.get());
                 return device.withResult(DeviceResult.FAILED, tagProblem.get());

@@ -12,7 +12,7 @@ import io.holdfast.node.api.GroupRestoreApi.ReferenceBackup;
 import io.holdfast.node.grouprestore.GroupRestoreRecord.Device;
 import io.holdfast.node.jobs.AgentReportTruncator;
 import io.holdfast.node.jobs.DeviceConnection;
-import io.holdfast.node.jobs.DeviceSettingsJobRunner;
+import io.holdfast.node.jobs.DeviceSettingsExecutor;
 import io.holdfast.node.jobs.UndoCopier;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.RaftClusterStateStore;
@@ -142,7 +142,7 @@ public final class GroupRestorer implements Runnable {
             @Override
             public SettingsPiece fetchPiece(UUID id) throws RemoteException {
                 StateQueries queries = stateStore.queries();
-                return DeviceSettingsJobRunner.fetch(rpcClients, queries, rpcClients.catalogRow(queries, id));
+                return DeviceSettingsExecutor.fetch(rpcClients, queries, rpcClients.catalogRow(queries, id));
             }
         };
         return () -> new GroupRestorer(site, DeviceConnection.grpcFactory(rpcClients), alarms, audit, clock);

@@ -77,6 +77,6 @@ public record ClusterHistory(
     public static boolean shipsWalOf(JobRecord job, String source) {
         return job.isLogShipping()
                 && WalSource.isBase(source)
-                && Source.place(JobPlanner.input(job)).equals(WalSource.of(source));
+                && Source.place(job.input()).equals(WalSource.of(source));
     }
 }

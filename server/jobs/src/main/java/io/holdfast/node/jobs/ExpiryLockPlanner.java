@@ -131,7 +131,7 @@ public final class ExpiryLockPlanner {
             Job backup,
             Instant since,
             Function<CatalogFilter, List<CatalogRow>> catalogs) {
-        Identifier input = backup.pairs().getFirst().input();
+        Identifier input = backup.input();
         CatalogFilter filter = CatalogFilter.all()
                 .withClient(client.id())
                 .withDataPiece(Source.place(input))
@@ -165,9 +165,7 @@ public final class ExpiryLockPlanner {
 
     /** The lock that was chosen for a backup; empty when its policy's duration applies. */
     static Optional<Duration> lockOf(Job backup) {
-        return backup.pairs()
-                .getFirst()
-                .output()
+        return backup.output()
                 .param(PolicyResource.LOCK)
                 .map(text -> PolicyResource.lock(Map.of(PolicyResource.LOCK, text)));
     }

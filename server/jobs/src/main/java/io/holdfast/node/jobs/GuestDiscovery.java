@@ -63,8 +63,8 @@ public record GuestDiscovery(RaftClusterStateStore stateStore, NodeRpcClients rp
 
     @Override
     public void prepare(JobRecord job, Consumer<LogLine> log) throws RemoteException, InterruptedException {
-        Optional<SourcePattern> pattern = SourcePattern.in(Source.several(JobPlanner.input(job)));
-        if (pattern.isEmpty() || JobPlanner.output(job).param(SEARCHED_PARAM).isPresent()) {
+        Optional<SourcePattern> pattern = SourcePattern.in(Source.several(job.input()));
+        if (pattern.isEmpty() || job.output().param(SEARCHED_PARAM).isPresent()) {
             return;
         }
         DiscoverReply reply = ask(job, pattern.get());
@@ -229,8 +229,7 @@ public record GuestDiscovery(RaftClusterStateStore stateStore, NodeRpcClients rp
 
     private static boolean fits(Job job, FoundGuests guests, List<String> names) {
         try {
-            Identifier input =
-                    withGuests(job, guests, names, true).pairs().getFirst().input();
+            Identifier input = withGuests(job, guests, names, true).input();
             return Source.several(input).size() <= ClientResource.MOST_SOURCES
                     && input.toString().length() <= MAX_INPUT_CHARS;
         } catch (FormatException _) {
@@ -239,8 +238,7 @@ public record GuestDiscovery(RaftClusterStateStore stateStore, NodeRpcClients rp
     }
 
     private static Job withGuests(Job job, FoundGuests guests, List<String> names, boolean keepPattern) {
-        List<String> sources = new ArrayList<>(
-                guests.replacePattern(Source.several(job.pairs().getFirst().input()), names));
+        List<String> sources = new ArrayList<>(guests.replacePattern(Source.several(job.input()), names));
         if (!keepPattern) {
             return JobPlanner.withSources(job, sources);
         }

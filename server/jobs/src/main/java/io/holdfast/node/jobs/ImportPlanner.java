@@ -45,7 +45,8 @@ public final class ImportPlanner {
                     "Check the clocks");
         }
         ClientResource sources = withSources(client.view(), request.sources());
-        Identifier output = JobPlanner.location(JobPlanner.backup(queries, client, "/", id, JobPlanner.pieceIdFor(id)));
+        Identifier output = JobPlanner.backup(queries, client, "/", id, JobPlanner.pieceIdFor(id))
+                .output();
         List<Identifier.Param> params = new ArrayList<>(List.of(
                 new KeyValue(ORIGIN_PARAM, request.origin()),
                 new KeyValue(TIME_PARAM, Long.toString(request.timeMicros())),
@@ -53,10 +54,7 @@ public final class ImportPlanner {
         Optional.ofNullable(request.expiryMicros())
                 .ifPresent(expiry -> params.add(new KeyValue(EXPIRY_PARAM, expiry.toString())));
         sources.parts().forEach(part -> params.add(new KeyValue(Source.PARAM, part)));
-        return new Job(
-                id,
-                Optional.empty(),
-                List.of(new Job.Pair(Source.input(sources.address(), sources.sourcePath(), params), output)));
+        return Job.of(id, Source.input(sources.address(), sources.sourcePath(), params), output);
     }
 
     /** Returns a copy of the client with these sources, which validates the paths. */
@@ -119,6 +117,6 @@ public final class ImportPlanner {
     }
 
     private static Optional<String> param(JobRecord job, String key) {
-        return JobPlanner.input(job).param(key);
+        return job.input().param(key);
     }
 }

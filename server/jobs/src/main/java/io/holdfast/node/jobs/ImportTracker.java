@@ -3,6 +3,7 @@ package io.holdfast.node.jobs;
 import com.google.common.cache.CacheBuilder;
 import io.holdfast.agent.proto.v1.JobEvent;
 import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.replication.state.JobRecord;
 import java.time.Duration;
 import java.util.Map;
 import java.util.UUID;
@@ -11,7 +12,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /** Collects what the command of an import reports, for the thread that follows its job. Thread-safe. */
-public final class ImportTracker {
+public final class ImportTracker implements JobExecutor {
     private static final String MESSAGE_PREFIX = "The import says: ";
     private static final Duration SILENCE_TIMEOUT = Duration.ofMinutes(2);
 
@@ -58,7 +59,12 @@ public final class ImportTracker {
         var _ = reportsOf(job).outcome.offer(outcome(Outcome.State.CANCELLED, reason));
     }
 
-    Outcome awaitOutcome(UUID job) throws InterruptedException {
+    @Override
+    public Attempt attempt(JobRecord job, JobFollower follower) throws InterruptedException {
+        return new Attempt.Ended(awaitOutcome(job.id()));
+    }
+
+    private Outcome awaitOutcome(UUID job) throws InterruptedException {
         while (true) {
             Outcome outcome = reportsOf(job).outcome.poll(5, TimeUnit.SECONDS);
             if (outcome != null) {

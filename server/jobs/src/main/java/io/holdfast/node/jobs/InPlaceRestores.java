@@ -73,8 +73,7 @@ public final class InPlaceRestores {
         } catch (ApiException e) {
             return restore;
         }
-        Job.Pair pair = restore.pairs().getFirst();
-        List<Identifier.Param> params = new ArrayList<>(pair.input().params());
+        List<Identifier.Param> params = new ArrayList<>(restore.input().params());
         BackupFacts restored = BackupFactsReader.of(state, backup);
         for (String source : sources) {
             if (hasLatestData(restored, source, recent)) {
@@ -84,16 +83,16 @@ public final class InPlaceRestores {
             }
         }
         Identifier input = new Identifier(
-                pair.input().endpoint(),
-                pair.input().method(),
+                restore.input().endpoint(),
+                restore.input().method(),
                 params,
-                pair.input().location());
-        return new Job(restore.id(), Optional.empty(), List.of(new Job.Pair(input, pair.output())));
+                restore.input().location());
+        return Job.of(restore.id(), input, restore.output());
     }
 
     /** The late backups whose changes a restore replaces with those of the other machine, newest first. */
     static List<LateBackup> overwrittenBackups(ClusterState state, JobRecord restore) {
-        Optional<UUID> restored = JobPlanner.pieceOf(restore.job());
+        Optional<UUID> restored = restore.piece();
         return LateBackupHolds.unreleased(state, restore.client()).stream()
                 .filter(late -> late.machine() == JobMachine.siteOf(restore, StateQueries.of(state)))
                 .filter(late -> late.clientSources().stream().anyMatch(source -> replacesPartOf(restore, source)))
@@ -105,7 +104,7 @@ public final class InPlaceRestores {
         if (sourcesConfirmedBy(restore).anyMatch(written -> ClientResource.overlap(source, written))) {
             return true;
         }
-        Identifier output = JobPlanner.output(restore);
+        Identifier output = restore.output();
         RestoreSpec spec = RestoreSpec.of(output);
         if (spec.has(Flag.DRY_RUN) || !spec.overwrite().replaces()) {
             return false;
@@ -130,7 +129,7 @@ public final class InPlaceRestores {
 
     /** Empty for a backup, or if the restored backup's job is forgotten. */
     static Optional<BackupFacts> restoredBackup(ClusterState state, JobRecord job) {
-        Optional<UUID> piece = JobPlanner.pieceOf(job.job()).filter(_ -> job.isRestore());
+        Optional<UUID> piece = job.piece().filter(_ -> job.isRestore());
         return state.jobsOf(job.client()).stream()
                 .flatMap(backup -> backup.row().stream())
                 .filter(row -> piece.equals(Optional.of(row.piece())))
@@ -158,12 +157,12 @@ public final class InPlaceRestores {
 
     /** The folders that are excepted from {@link #sourcesConfirmedBy}. */
     static List<String> foldersLeftOutdatedBy(JobRecord restore) {
-        return JobPlanner.paramValues(JobPlanner.input(restore), OUTDATED_PARAM);
+        return restore.input().values(OUTDATED_PARAM);
     }
 
     /** Returns the sources that {@link #withConfirmedSources} added to a restore. */
     static Stream<String> sourcesConfirmedBy(JobRecord restore) {
-        return JobPlanner.paramValues(JobPlanner.input(restore), CONFIRMS_PARAM).stream();
+        return restore.input().values(CONFIRMS_PARAM).stream();
     }
 
     /**
@@ -171,7 +170,7 @@ public final class InPlaceRestores {
      * whether it runs on the restored folder.
      */
     static List<String> sourcesRestoredInPlace(Job restore, CatalogRecord backup) {
-        Identifier output = JobPlanner.location(restore);
+        Identifier output = restore.output();
         RestoreSpec spec = RestoreSpec.of(output);
         if (spec.has(Flag.DRY_RUN)
                 || spec.overwrite() == Overwrite.NEVER

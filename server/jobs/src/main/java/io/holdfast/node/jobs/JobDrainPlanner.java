@@ -8,6 +8,7 @@ import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.PendingSwitchover;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Job;
+import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.Uuid7;
 import java.time.Duration;
@@ -73,18 +74,22 @@ public final class JobDrainPlanner {
         if (job.isBackup()) {
             return by + "; what it had stored is kept";
         }
-        String target = Source.place(JobPlanner.output(job));
+        String target = Source.place(job.output());
         if (Source.isNamed(target)) {
             return by + "; it will not resume. Start the restore to " + target + " again";
         }
         String how = JobPlanner.writesWholePiece(job.job())
                 ? ": holdfast restore "
-                        + JobPlanner.pieceOf(job.job()).map(UUID::toString).orElse("BACKUP")
+                        + job.piece().map(UUID::toString).orElse("BACKUP")
                         + " --to CLIENT --target "
                         + target
                 : " as before, with";
         return "%s; the files that it had restored stay in %s, and it will not resume. Start it again%s --overwrite changed%s"
-                .formatted(by, target, how, JobPlanner.hasNumericOwners(job.job()) ? " --numeric-owners" : "");
+                .formatted(
+                        by,
+                        target,
+                        how,
+                        RestoreSpec.of(job.job()).has(RestoreSpec.Flag.NUMERIC_OWNERS) ? " --numeric-owners" : "");
     }
 
     /** Returns a job's stored message, followed by how it continues if it is a checkpointed backup. */

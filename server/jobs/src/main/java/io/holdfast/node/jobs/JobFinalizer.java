@@ -32,7 +32,6 @@ import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier;
-import io.holdfast.standard.Job;
 import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.TagRule;
@@ -255,7 +254,7 @@ final class JobFinalizer {
             return outcome.getMessage();
         }
         return outcome.getMessage()
-                + JobPlanner.pieceOf(job.job())
+                + job.piece()
                         .map(p -> JobPlanner.singleSiteHint(stateStore.queries(), p))
                         .orElse("");
     }
@@ -284,11 +283,11 @@ final class JobFinalizer {
         } catch (FormatException e) {
             throw new FalseReport("The agent reports a backup without an id: " + e.getMessage());
         }
-        UUID piece = JobPlanner.pieceOf(job.job()).orElseThrow();
+        UUID piece = job.piece().orElseThrow();
         long startNanos = System.nanoTime();
         while (true) {
             StateQueries queries = stateStore.queries();
-            Identifier location = JobPlanner.output(job);
+            Identifier location = job.output();
             Optional<UnreachableStorage> silent = Optional.empty();
             for (Endpoint storage : storageEndpoints(queries, location)) {
                 try {
@@ -489,12 +488,11 @@ final class JobFinalizer {
      * @return the bytes uploaded, as counted by the storage; empty if unknown
      */
     private Optional<Long> revokeTicket(JobRecord job) {
-        if (DeviceSettingsJobRunner.isSettingsJob(job)) {
+        if (DeviceSettingsExecutor.isSettingsJob(job)) {
             return Optional.empty(); // a device has no ticket
         }
-        Job.Pair pair = job.job().pairs().getFirst();
         try {
-            Identifier stored = job.isBackup() ? pair.output() : pair.input();
+            Identifier stored = job.storageEnd();
             StateQueries queries =
                     job.isBackup() ? stateStore.queries() : JobMachine.addressResolver(stateStore.queries(), job);
             Endpoint storage = queries.toPhysical(stored).endpoint();

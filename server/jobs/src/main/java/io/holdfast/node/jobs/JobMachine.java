@@ -35,8 +35,8 @@ public final class JobMachine {
 
     public static boolean isOnOtherMachine(JobRecord job) {
         return job.isBackup()
-                ? JobPlanner.output(job).param(OTHER_MACHINE_PARAM).isPresent()
-                : JobPlanner.input(job).has(OTHER_MACHINE_PARAM);
+                ? job.output().param(OTHER_MACHINE_PARAM).isPresent()
+                : job.input().has(OTHER_MACHINE_PARAM);
     }
 
     /** A restore on the other machine, such as the update of a warm stand-in, must not delay the client's backups. */
@@ -64,7 +64,7 @@ public final class JobMachine {
 
     /** Returns a backup's point in time. Not for imports. */
     static long backupTimeMicros(JobRecord backup) {
-        return JobPlanner.output(backup)
+        return backup.output()
                 .param(OTHER_MACHINE_PARAM)
                 .filter(_ -> !backup.isLogShipping())
                 .map(Long::parseLong)

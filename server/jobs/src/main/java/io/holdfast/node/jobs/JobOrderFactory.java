@@ -20,7 +20,6 @@ import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Identifier;
-import io.holdfast.standard.Job;
 import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.standard.Source;
@@ -51,11 +50,11 @@ public final class JobOrderFactory {
             new ComparisonPlanner(queries, rpcClients, job).addTo(order.getBackupBuilder(), ticket);
             return withTicket(rpcClients, order.build(), ticket, order.getOutput());
         }
-        UUID piece = JobPlanner.pieceOf(job.job()).orElseThrow();
+        UUID piece = job.piece().orElseThrow();
         CatalogRow row = rpcClients.catalogRow(queries, piece);
         JobOrder order = restoreOrder(queries, job, row.record(), row.header(), rpcClients.context());
         // A dry run of a database restore needs content: it reads the dump's metadata.
-        boolean namesOnly = order.getRestore().getDryRun() && !Source.isNamed(Source.place(JobPlanner.output(job)));
+        boolean namesOnly = order.getRestore().getDryRun() && !Source.isNamed(Source.place(job.output()));
         return withTicket(
                 rpcClients,
                 order,
@@ -78,7 +77,6 @@ public final class JobOrderFactory {
 
     /** Builds the order for the client's agent, with all addresses resolved. */
     static JobOrder backupOrder(StateQueries queries, JobRecord job, RequestContext context) {
-        Job.Pair pair = job.job().pairs().getFirst();
         Chunking chunking = queries.mbr().chunking();
         CatalogRecord row = JobPlanner.catalogRow(queries, job, 0, Map.of());
         StateQueries machine = JobMachine.addressResolver(queries, job);
@@ -93,9 +91,9 @@ public final class JobOrderFactory {
                 .setExcludeLarger(rules.excludeLarger().orElse(0L))
                 .setShipWal(client.shipWal())
                 .setSnapshot(rules.snapshot() == BackupRules.Snapshots.REQUIRED
-                        || pair.input().has(Source.SNAP))
+                        || job.input().has(Source.SNAP))
                 .setSnapshotIfPossible(rules.snapshot() == BackupRules.Snapshots.WHERE_POSSIBLE
-                        && pair.input().param("device").isEmpty())
+                        && job.input().param("device").isEmpty())
                 .setRunBefore(runsHooks ? rules.runBefore().orElse("") : "")
                 .setRunAfter(runsHooks ? rules.runAfter().orElse("") : "")
                 .setRunSeconds((int) rules.runLimit().toSeconds())
@@ -107,15 +105,15 @@ public final class JobOrderFactory {
                 .setAverage(chunking.averageBytes())
                 .setMax(chunking.maxBytes())
                 .setNormalization(chunking.normalization());
-        List<String> paths = NamedSourcePlanner.filePaths(pair.input());
+        List<String> paths = NamedSourcePlanner.filePaths(job.input());
         for (String pattern : queries.excludes(JobPlanner.clientOf(queries, job))) {
             Stream.concat(
-                            anchorExclude(pair.input().location(), paths, pattern),
-                            Stream.of(pattern).filter(_ -> pair.input().has(Source.LOCAL_FILE_SYSTEMS)))
+                            anchorExclude(job.input().location(), paths, pattern),
+                            Stream.of(pattern).filter(_ -> job.input().has(Source.LOCAL_FILE_SYSTEMS)))
                     .distinct()
                     .forEach(backup::addExclude);
         }
-        if (pair.input().has(Source.LOCAL_FILE_SYSTEMS)) {
+        if (job.input().has(Source.LOCAL_FILE_SYSTEMS)) {
             backup.addAllExclude(OwnerRestoreParams.copyPatterns(queries.state(), job.client()));
         }
         if (job.isUndoCopy()) {
@@ -124,9 +122,9 @@ public final class JobOrderFactory {
         return JobOrder.newBuilder()
                 .setContext(context)
                 .setJob(WireCodec.bytes(job.id()))
-                .setInput(machine.toPhysical(pair.input()).toString())
-                .setOutput(queries.toPhysical(pair.output()).toString())
-                .setBackup(backup.addAllNamed(NamedSourcePlanner.resolveNamedSources(machine, pair.input())))
+                .setInput(machine.toPhysical(job.input()).toString())
+                .setOutput(queries.toPhysical(job.output()).toString())
+                .setBackup(backup.addAllNamed(NamedSourcePlanner.resolveNamedSources(machine, job.input())))
                 .build();
     }
 
@@ -155,12 +153,11 @@ public final class JobOrderFactory {
     /** Builds the order for the target's agent, which reads from a site that keeps the piece. */
     static JobOrder restoreOrder(
             StateQueries queries, JobRecord job, CatalogRecord row, ChunkId header, RequestContext context) {
-        Job.Pair pair = job.job().pairs().getFirst();
-        RestoreSpec spec = RestoreSpec.of(pair.output());
+        RestoreSpec spec = RestoreSpec.of(job.output());
         RestoreOrder.Builder restore = RestoreOrder.newBuilder()
                 .setPiece(WireCodec.bytes(row.piece()))
                 .setPieceHeader(WireCodec.bytes(header))
-                .setTarget(pair.output().location())
+                .setTarget(job.output().location())
                 .setTold(reportedSize(row))
                 .addAllInclude(spec.include())
                 .setOverwrite(RestoreOrder.Overwrite.valueOf(spec.overwrite().name()))
@@ -168,7 +165,7 @@ public final class JobOrderFactory {
                 .setElsewhere(NamedSourcePlanner.isCrossMachineRestore(
                         row, job, JobPlanner.clientOf(queries, job).view()))
                 .addAllOwnSource(NamedSourcePlanner.ownDatabasesAtTarget(queries, row, job))
-                .setByPlan(pair.input().param(RestoreSpec.SOURCE_PARAM).isPresent())
+                .setByPlan(job.input().param(RestoreSpec.SOURCE_PARAM).isPresent())
                 .setDryRun(spec.has(Flag.DRY_RUN));
         restore.setTrusted(spec.has(Flag.TRUSTED) && (!restore.getRevoked() || spec.has(Flag.THOUGH_REVOKED)));
         if (!spec.from().isEmpty()) {
@@ -180,9 +177,9 @@ public final class JobOrderFactory {
         return JobOrder.newBuilder()
                 .setContext(context)
                 .setJob(WireCodec.bytes(job.id()))
-                .setInput(machine.toPhysicalForRead(pair.input(), row.piece()).toString())
+                .setInput(machine.toPhysicalForRead(job.input(), row.piece()).toString())
                 .setOutput(
-                        machine.toPhysical(RestoreSpec.forMethod(pair.output())).toString())
+                        machine.toPhysical(RestoreSpec.forMethod(job.output())).toString())
                 .setRestore(restore)
                 .build();
     }

@@ -123,7 +123,7 @@ public final class JobPlanner {
                         new KeyValue("catalog", queries.catalog(client).name()),
                         new KeyValue("piece", piece.toString())),
                 device.folder() + "/" + client.id());
-        return new Job(job, Optional.empty(), List.of(new Job.Pair(input, output)));
+        return Job.of(job, input, output);
     }
 
     static Job withOutputParam(Job backup, String key, String value) {
@@ -131,38 +131,21 @@ public final class JobPlanner {
     }
 
     public static Job withOutputParams(Job job, List<Identifier.Param> more) {
-        return withParams(job, List.of(), more);
+        return Job.of(job.id(), job.input(), job.output().plus(more));
     }
 
     public static Job withInputParam(Job job, Identifier.Param param) {
-        return withParams(job, List.of(param), List.of());
-    }
-
-    private static Job withParams(Job job, List<Identifier.Param> input, List<Identifier.Param> output) {
-        Job.Pair pair = job.pairs().getFirst();
-        return new Job(
-                job.id(),
-                Optional.empty(),
-                List.of(new Job.Pair(withParams(pair.input(), input), withParams(pair.output(), output))));
-    }
-
-    private static Identifier withParams(Identifier old, List<Identifier.Param> more) {
-        return new Identifier(
-                old.endpoint(),
-                old.method(),
-                Stream.concat(old.params().stream(), more.stream()).toList(),
-                old.location());
+        return Job.of(job.id(), job.input().plus(List.of(param)), job.output());
     }
 
     /** Returns a copy of a backup of several sources that has these instead. */
     static Job withSources(Job backup, List<String> sources) {
-        Job.Pair pair = backup.pairs().getFirst();
-        Identifier old = pair.input();
+        Identifier old = backup.input();
         List<Identifier.Param> params = new ArrayList<>(old.params());
         params.removeIf(p -> p instanceof KeyValue kv && kv.key().equals(Source.PARAM));
         sources.forEach(source -> params.add(new KeyValue(Source.PARAM, source)));
-        Identifier input = new Identifier(old.endpoint(), old.method(), params, old.location());
-        return new Job(backup.id(), Optional.empty(), List.of(new Job.Pair(input, pair.output())));
+        Identifier input = old.withParams(params);
+        return Job.of(backup.id(), input, backup.output());
     }
 
     /** Returns a copy of a backup job that is successful even if its sources have shrunk or lost a disk. */
@@ -171,26 +154,25 @@ public final class JobPlanner {
     }
 
     static boolean acceptsMissing(Job backup) {
-        return backup.pairs().getFirst().output().params().contains(ACCEPTS_MISSING);
+        return backup.output().params().contains(ACCEPTS_MISSING);
     }
 
     /** Returns a copy of a backup job that reads from a snapshot. */
     public static Job fromSnapshot(Job backup) {
-        Job.Pair pair = backup.pairs().getFirst();
-        Identifier live = pair.input();
+        Identifier live = backup.input();
         if (Source.of(live).isPresent()) {
             return backup; // a named source's method decides how it is read
         }
         List<Identifier.Param> read = Stream.concat(
                         Stream.of(SNAPSHOT_METHOD), live.params().stream().filter(p -> !p.equals(SNAPSHOT_METHOD)))
                 .toList();
-        Identifier input = new Identifier(live.endpoint(), live.method(), read, live.location());
-        return new Job(backup.id(), Optional.empty(), List.of(new Job.Pair(input, pair.output())));
+        Identifier input = live.withParams(read);
+        return Job.of(backup.id(), input, backup.output());
     }
 
     /** A backup of the same sources as an earlier job, read in the same way and with the same lock. */
     static Job repeatBackup(StateQueries queries, Client client, Job original, UUID id) {
-        Identifier input = original.pairs().getFirst().input();
+        Identifier input = original.input();
         Job next = backup(queries, client, Source.place(input), Source.several(input), id, pieceIdFor(id));
         return ExpiryLockPlanner.withLockOf(
                 original, input.params().contains(SNAPSHOT_METHOD) ? fromSnapshot(next) : next);
@@ -203,11 +185,7 @@ public final class JobPlanner {
                 .lines()
                 .<Identifier.Param>map(part -> new KeyValue(Source.PARAM, part))
                 .toList();
-        return new Job(
-                job,
-                Optional.empty(),
-                List.of(new Job.Pair(
-                        Source.input(client.address(), row.dataPiece(), read), Identifier.parse(row.location()))));
+        return Job.of(job, Source.input(client.address(), row.dataPiece(), read), Identifier.parse(row.location()));
     }
 
     /** Derives a backup's piece id from its job id, so that a repeated order names the same piece. */
@@ -249,7 +227,7 @@ public final class JobPlanner {
         }
         Identifier input = readIdentifier(Identifier.parse(row.location()), row.piece());
         Identifier output = spec.toIdentifier(target.view().address());
-        return new Job(job, Optional.empty(), List.of(new Job.Pair(input, output)));
+        return Job.of(job, input, output);
     }
 
     public static boolean isDryRun(Job restore) {
@@ -273,10 +251,6 @@ public final class JobPlanner {
         return spec.from().isEmpty() && spec.include().isEmpty() && !spec.has(Flag.IN_PLACE) && !isPreparation(restore);
     }
 
-    static boolean hasNumericOwners(Job restore) {
-        return RestoreSpec.of(restore).has(Flag.NUMERIC_OWNERS);
-    }
-
     /** The identifier from which a piece is read. */
     public static Identifier readIdentifier(Identifier location, UUID piece) {
         List<Identifier.Param> params = new ArrayList<>();
@@ -294,20 +268,6 @@ public final class JobPlanner {
                 : Optional.empty();
     }
 
-    /** The piece that a job writes or reads; empty when its identifiers name none. */
-    public static Optional<UUID> pieceOf(Job job) {
-        Job.Pair pair = job.pairs().getFirst();
-        return pair.output()
-                .param("piece")
-                .or(() -> pair.input().param("piece"))
-                .map(UUID::fromString);
-    }
-
-    /** The logical identifier under which a piece is catalogued. */
-    public static Identifier location(Job job) {
-        return job.pairs().getFirst().output();
-    }
-
     /**
      * Builds a backup's catalog row. The caller supplies the size, root and counts that the agent reports. The expiry follows
      * the longer of the two sites' retentions.
@@ -316,7 +276,6 @@ public final class JobPlanner {
             StateQueries queries, JobRecord job, long sizeBytes, Map<String, String> extraFields) {
         Client client = clientOf(queries, job);
         PolicyResource policy = queries.policy(client);
-        Job.Pair pair = job.job().pairs().getFirst();
         long time = job.isImport() ? ImportPlanner.timeMicros(job) : JobMachine.backupTimeMicros(job);
         long expiry = Math.max(
                 expiryMicros(time, policy.retentionAt(Site.LOCAL)), expiryMicros(time, policy.retentionAt(Site.DR)));
@@ -331,7 +290,7 @@ public final class JobPlanner {
                 .ifPresent(lock -> optional.put(
                         job.isLogShipping() ? WalSource.LOCK : PolicyResource.LOCK,
                         Retention.of(lock).toString()));
-        List<String> parts = Source.several(pair.input());
+        List<String> parts = Source.several(job.input());
         if (!parts.isEmpty()) {
             optional.put(CatalogRecord.SOURCES, String.join("\n", parts));
         }
@@ -339,25 +298,25 @@ public final class JobPlanner {
             optional.putAll(UndoPlanner.linkOf(job).fields());
             expiry = time + Micros.of(UndoCopy.KEEP);
         }
-        if (job.isUndoCopy() || !coversAllSources(pair.input(), client.view())) {
+        if (job.isUndoCopy() || !coversAllSources(job.input(), client.view())) {
             optional.put(JobRecord.PARTIAL_KEY, "true");
         }
         optional.put("job", job.id().toString());
         optional.put("epoch", job.epoch().toString());
         optional.putAll(JobMachine.catalogFields(queries, job, client.view()));
         return new CatalogRecord(
-                pieceOf(job.job()).orElseThrow(),
+                job.piece().orElseThrow(),
                 client.id(),
                 client.name(),
-                Source.place(pair.input()),
-                NamedSourcePlanner.catalogType(pair.input(), job.level()),
+                Source.place(job.input()),
+                NamedSourcePlanner.catalogType(job.input(), job.level()),
                 client.view().owner(),
-                location(job.job()).toString(),
+                job.output().toString(),
                 time,
                 expiry,
                 sizeBytes,
                 // Use the job's catalog: the client may have moved to another one since.
-                pair.output()
+                job.output()
                         .param("catalog")
                         .orElseGet(() -> queries.catalog(client).name()),
                 optional);
@@ -399,43 +358,17 @@ public final class JobPlanner {
                 .allMatch(wanted -> sources.stream().anyMatch(source -> ClientResource.isIn(wanted, source)));
     }
 
-    /** Returns the sources that are missing or incomplete in a restore's backup. */
-    static List<String> missingSources(JobRecord restore) {
-        return RestoreSpec.of(restore.job()).without();
-    }
-
-    static List<String> paramValues(Identifier identifier, String key) {
-        return identifier.params().stream()
-                .filter(p -> p instanceof KeyValue kv && kv.key().equals(key))
-                .map(Identifier.Param::value)
-                .toList();
-    }
-
     /** Returns the resolved address of the agent that runs a job. */
     public static Endpoint agentOf(StateQueries queries, JobRecord job) {
-        Job.Pair pair = job.job().pairs().getFirst();
-        Identifier own = job.isBackup() ? pair.input() : pair.output();
-        return JobMachine.addressResolver(queries, job).toPhysical(own).endpoint();
-    }
-
-    /** Returns what a job reads. */
-    public static Identifier input(JobRecord job) {
-        return job.job().pairs().getFirst().input();
-    }
-
-    /** Returns where a job writes. */
-    public static Identifier output(JobRecord job) {
-        return location(job.job());
+        return JobMachine.addressResolver(queries, job)
+                .toPhysical(job.clientEnd())
+                .endpoint();
     }
 
     /** Returns the physical identifier from which a backup is read now. */
     public static Identifier physicalInput(StateQueries queries, CatalogRow row) {
         Identifier input = readIdentifier(Identifier.parse(row.record().location()), row.piece());
         return queries.toPhysicalForRead(input, row.piece());
-    }
-
-    static List<String> includes(Identifier output) {
-        return RestoreSpec.of(output).include();
     }
 
     static Client clientOf(StateQueries queries, JobRecord job) {

@@ -1,18 +1,14 @@
 package io.holdfast.node.jobs;
 
 import io.grpc.Context;
-import io.grpc.StatusRuntimeException;
 import io.holdfast.agent.proto.v1.CancelRequest;
-import io.holdfast.agent.proto.v1.DescribeReply;
-import io.holdfast.agent.proto.v1.DescribeRequest;
-import io.holdfast.agent.proto.v1.JobEvent;
 import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Outcome;
-import io.holdfast.agent.proto.v1.Progress;
 import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.JobView;
+import io.holdfast.node.jobs.JobExecutor.Attempt;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
@@ -20,11 +16,8 @@ import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Endpoint;
-import io.holdfast.standard.Job;
 import io.holdfast.transport.wire.RemoteException;
-import io.holdfast.transport.wire.WireCodec;
 import java.time.Duration;
-import java.util.Iterator;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -39,7 +32,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the cluster's open jobs while this node leads the active site: sends orders to agents, follows them, and writes each outcome
+ * Runs the cluster's open jobs while this node leads the active site: hands each to the {@link JobExecutor} of its kind, and writes each outcome
  * to the catalog and to Raft before the agent may discard it. Orders are rebuilt from the cluster state, so a new leader attaches
  * to running jobs. Each job has a virtual thread, and runs once it has its {@link JobSlots}. A job
  * whose agent ignores a stop request or stops reporting is ended without it ({@link AgentTimeouts}). A job takes a slot only once
@@ -48,8 +41,6 @@ import org.slf4j.LoggerFactory;
 public final class JobRunner implements AutoCloseable {
     /** Limits the backups whose agents are being contacted, because each needs a connection. */
     private static final int MAX_CONCURRENT_PROBES = 512;
-
-    private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(10);
 
     private static final Logger LOG = LoggerFactory.getLogger(JobRunner.class);
 
@@ -63,7 +54,8 @@ public final class JobRunner implements AutoCloseable {
     private final JobProgressTracker progressTracker;
     private final SecurityAlarmSink alarms;
     private final JobFinalizer finalizer;
-    private final DeviceSettingsJobRunner settingsRunner;
+    private final AgentExecutor agents;
+    private final DeviceSettingsExecutor devices;
     private final ImportTracker importTracker;
     private final UndoCopier undoCopier;
     private final Map<UUID, JobFollower> followersByJob = new ConcurrentHashMap<>();
@@ -136,7 +128,8 @@ public final class JobRunner implements AutoCloseable {
         this.progressTracker = progressTracker;
         this.alarms = alarms;
         this.finalizer = new JobFinalizer(stateStore, rpcClients, progressTracker, alarms, finalizerTimeout);
-        this.settingsRunner = new DeviceSettingsJobRunner(rpcClients, progressTracker, alarms);
+        this.agents = new AgentExecutor(stateStore, rpcClients, progressTracker);
+        this.devices = new DeviceSettingsExecutor(stateStore, rpcClients, progressTracker, alarms);
         this.importTracker = new ImportTracker(progressTracker);
         this.undoCopier = new UndoCopier(stateStore, progressTracker, this);
     }
@@ -204,18 +197,7 @@ public final class JobRunner implements AutoCloseable {
             follower.timeouts.recordStopRequest(reason, System.nanoTime());
             follower.preparationContext.cancel(null);
         }
-        sendStopRequest(job, reason);
-    }
-
-    private void sendStopRequest(JobRecord job, CancelRequest.Reason reason) throws RemoteException {
-        Endpoint agent = JobPlanner.agentOf(stateStore.queries(), job);
-        CancelRequest.Builder request = CancelRequest.newBuilder().setContext(rpcClients.context());
-        request.setJob(WireCodec.bytes(job.id())).setReason(reason);
-        try {
-            rpcClients.agent(agent, job.client(), Duration.ofSeconds(10)).cancel(request.build());
-        } catch (StatusRuntimeException e) {
-            throw AgentReportTruncator.wrapError(e);
-        }
+        agents.sendStopRequest(job, reason);
     }
 
     /** Ends the jobs whose agents have timed out or were revoked. Called periodically. */
@@ -369,31 +351,9 @@ public final class JobRunner implements AutoCloseable {
                 return;
             }
             try {
-                if (job.isImport()) {
-                    finalizer.end(job, importTracker.awaitOutcome(id));
+                if (hasEnded(job, attempt(job, follower, slot), follower, slot)) {
                     return;
                 }
-                if (!follower.hasSlot) {
-                    takeSlot(job, follower, slot);
-                    continue; // the job may have ended meanwhile
-                }
-                if (!follower.isPrepared) {
-                    long from = System.nanoTime();
-                    prepare(job, follower);
-                    follower.silentSinceNanos += System.nanoTime() - from;
-                    follower.isPrepared = true;
-                    continue; // the job may have ended meanwhile
-                }
-                Outcome outcome = executeSaved(job, follower).orElse(null);
-                if (outcome == null) {
-                    follower.silentSinceNanos = System.nanoTime();
-                    continue;
-                }
-                follower.releaseSlot(slot); // so that an unreachable catalog delays only its own clients
-                if (follower.endClaimed.compareAndSet(false, true)) {
-                    finalizer.end(job, validateCheckpoint(job, outcome, follower));
-                }
-                return;
             } catch (ApiException e) {
                 finalizer.fail(
                         job,
@@ -407,47 +367,95 @@ public final class JobRunner implements AutoCloseable {
                 }
                 finalizer.fail(job, stateStore.queries().withDisplayNames("" + e.getMessage()));
                 return;
-            } catch (HigherEpoch e) {
-                // Only nodes are trusted about the epoch, and they are polled continuously.
-                if (System.nanoTime() - follower.silentSinceNanos
-                        > agentTimeout.get().toNanos()) {
-                    failForUnknownEpoch(job, e);
-                    return;
-                }
-                Thread.sleep(RETRY_DELAY);
-            } catch (Followed e) {
-                follower.hasBegun = true;
-                follower.silentSinceNanos = System.nanoTime();
-                Thread.sleep(RETRY_DELAY);
             } catch (RemoteException e) {
-                long silent = System.nanoTime() - follower.silentSinceNanos;
-                Optional<String> notConnected = AgentReportTruncator.connectFailure(e);
-                boolean unreached = !follower.hasBegun && notConnected.isPresent();
-                Duration limit = unreached && follower.failsFast ? FAIL_FAST_TIMEOUT : agentTimeout.get();
-                if (silent > limit.toNanos()) {
-                    finalizer.failUnreachable(job, silent, notConnected.orElse("" + e.getMessage()));
+                if (!awaitsAgent(job, e, follower, slot)) {
                     return;
-                }
-                if (follower.hasBegun) {
-                    Thread.sleep(RETRY_DELAY); // the agent may still be working, so the job keeps its
-                    // slot
-                } else {
-                    if (unreached) {
-                        follower.waitReason = WaitReason.AGENT;
-                        progressTracker.markWaiting(id, "its agent, which does not answer");
-                    }
-                    follower.releaseSlot(slot);
-                    Thread.sleep(RETRY_DELAY.plusNanos(silent / 10));
                 }
             }
         }
+    }
+
+    /** Takes the job's next step: its slot, its preparation, then its work. An import has no agent, and needs neither. */
+    private Attempt attempt(JobRecord job, JobFollower follower, JobSlots.Claim slot)
+            throws RemoteException, InterruptedException {
+        if (!job.isImport() && !follower.hasSlot) {
+            return takeSlot(job, follower, slot);
+        }
+        if (!job.isImport() && !follower.isPrepared) {
+            return prepare(job, follower);
+        }
+        return executorOf(job).attempt(job, follower);
+    }
+
+    private JobExecutor executorOf(JobRecord job) {
+        JobExecutor machine = DeviceSettingsExecutor.isSettingsJob(job) ? devices : agents;
+        return switch (job.jobKind()) {
+            case BACKUP, LOG, UNDO_COPY, UNKNOWN -> machine;
+            case RESTORE -> new RestoreExecutor(stateStore, undoCopier, machine);
+            case IMPORT -> importTracker;
+        };
+    }
+
+    /** Ends the job if the attempt decides it; otherwise waits until the next attempt is due. */
+    private boolean hasEnded(JobRecord job, Attempt attempt, JobFollower follower, JobSlots.Claim slot)
+            throws RemoteException, InterruptedException {
+        switch (attempt) {
+            case Attempt.Ended(Outcome outcome) -> {
+                follower.releaseSlot(slot); // so that an unreachable catalog delays only its own clients
+                if (follower.endClaimed.compareAndSet(false, true)) {
+                    finalizer.end(job, validateCheckpoint(job, outcome, follower));
+                }
+                return true;
+            }
+            case Attempt.HigherEpoch(RemoteException.Refused refusal) -> {
+                // Only nodes are trusted about the epoch, and they are polled continuously.
+                if (System.nanoTime() - follower.silentSinceNanos
+                        > agentTimeout.get().toNanos()) {
+                    failForUnknownEpoch(job, refusal);
+                    return true;
+                }
+                Thread.sleep(RETRY_DELAY);
+            }
+            case Attempt.Disconnected _ -> {
+                follower.hasBegun = true;
+                follower.silentSinceNanos = System.nanoTime();
+                Thread.sleep(RETRY_DELAY);
+            }
+            case Attempt.Advanced _ -> {}
+        }
+        return false;
+    }
+
+    /** Waits before an agent that did not answer is asked again. Returns false if it was silent for so long that the job has failed. */
+    private boolean awaitsAgent(JobRecord job, RemoteException failure, JobFollower follower, JobSlots.Claim slot)
+            throws InterruptedException {
+        long silent = System.nanoTime() - follower.silentSinceNanos;
+        Optional<String> notConnected = AgentReportTruncator.connectFailure(failure);
+        boolean unreached = !follower.hasBegun && notConnected.isPresent();
+        Duration limit = unreached && follower.failsFast ? FAIL_FAST_TIMEOUT : agentTimeout.get();
+        if (silent > limit.toNanos()) {
+            finalizer.failUnreachable(job, silent, notConnected.orElse("" + failure.getMessage()));
+            return false;
+        }
+        if (follower.hasBegun) {
+            Thread.sleep(RETRY_DELAY); // the agent may still be working, so the job keeps its slot
+            return true;
+        }
+        if (unreached) {
+            follower.waitReason = WaitReason.AGENT;
+            progressTracker.markWaiting(job.id(), "its agent, which does not answer");
+        }
+        follower.releaseSlot(slot);
+        Thread.sleep(RETRY_DELAY.plusNanos(silent / 10));
+        return true;
     }
 
     /**
      * If the job is stopped meanwhile, notifies the agent. The job order is still sent, since an earlier leader may have started
      * it.
      */
-    private void prepare(JobRecord job, JobFollower follower) throws RemoteException, InterruptedException {
+    private Attempt prepare(JobRecord job, JobFollower follower) throws RemoteException, InterruptedException {
+        long from = System.nanoTime();
         Context before = follower.preparationContext.attach();
         try {
             preparation.prepare(job, line -> progressTracker.appendLog(job.id(), line));
@@ -462,18 +470,21 @@ public final class JobRunner implements AutoCloseable {
         Optional<CancelRequest.Reason> stopped = follower.timeouts.requestedStopReason();
         if (stopped.isPresent()) {
             try {
-                sendStopRequest(job, stopped.get());
+                agents.sendStopRequest(job, stopped.get());
             } catch (RemoteException.Refused e) {
                 if (e.isStaleEpoch()) {
-                    throw new HigherEpoch(e);
+                    return new Attempt.HigherEpoch(e);
                 }
                 throw e;
             }
         }
+        follower.silentSinceNanos += System.nanoTime() - from;
+        follower.isPrepared = true;
+        return new Attempt.Advanced();
     }
 
     /** Probes the agent, then waits for a slot. Time spent queueing does not count towards the agent's timeout. */
-    private void takeSlot(JobRecord job, JobFollower follower, JobSlots.Claim slot)
+    private Attempt takeSlot(JobRecord job, JobFollower follower, JobSlots.Claim slot)
             throws RemoteException, InterruptedException {
         boolean queues = job.isBackup(); // dead agents delay no restore
         long from = System.nanoTime();
@@ -482,7 +493,7 @@ public final class JobRunner implements AutoCloseable {
         }
         follower.silentSinceNanos += System.nanoTime() - from;
         try {
-            var _ = describe(job);
+            var _ = agents.describe(job);
         } finally {
             if (queues) {
                 probePermits.release();
@@ -490,47 +501,15 @@ public final class JobRunner implements AutoCloseable {
         }
         follower.agentActive = true;
         from = System.nanoTime();
-        Job.Pair pair = job.job().pairs().getFirst();
-        Endpoint storage = (job.isBackup() ? pair.output() : pair.input()).endpoint();
+        Endpoint storage = job.storageEnd().endpoint();
         slot.acquireStorageSlots(stateStore.queries().currentStorage(storage));
         follower.silentSinceNanos += System.nanoTime() - from;
         follower.hasSlot = true;
         clearWaiting(job.id(), follower);
+        return new Attempt.Advanced();
     }
 
-    /** Throws if the agent is unreachable. A refusal is an answer, and is reported when the job order is sent. */
-    private Optional<DescribeReply> describe(JobRecord job) throws RemoteException {
-        Endpoint agent = JobPlanner.agentOf(stateStore.queries(), job);
-        try {
-            return Optional.of(rpcClients
-                    .agent(agent, job.client(), PROBE_TIMEOUT)
-                    .describe(DescribeRequest.newBuilder()
-                            .setContext(rpcClients.context())
-                            .build()));
-        } catch (StatusRuntimeException e) {
-            RemoteException remote = AgentReportTruncator.wrapError(e);
-            if (!(remote instanceof RemoteException.Refused)) {
-                throw remote;
-            }
-            return Optional.empty();
-        }
-    }
-
-    /** The event stream broke after the agent had responded. The runner reattaches and restarts the agent's timeout. */
-    private static final class Followed extends RuntimeException {
-        Followed(Throwable cause) {
-            super(cause);
-        }
-    }
-
-    /** The agent says that it has accepted a higher epoch. */
-    private static final class HigherEpoch extends RuntimeException {
-        HigherEpoch(RemoteException.Refused cause) {
-            super(cause.getMessage(), cause);
-        }
-    }
-
-    private void failForUnknownEpoch(JobRecord job, HigherEpoch e) throws InterruptedException {
+    private void failForUnknownEpoch(JobRecord job, RemoteException.Refused e) throws InterruptedException {
         String message = "The agent follows a failover that this node does not know of: " + e.getMessage();
         alarms.raise(finalizer.alarmSubject(job), SecurityAlarmSink.FOREIGN_EPOCH, message);
         finalizer.fail(
@@ -562,79 +541,6 @@ public final class JobRunner implements AutoCloseable {
                 .setState(Outcome.State.FAILED)
                 .setMessage(message)
                 .build();
-    }
-
-    /** Returns empty if the job is a restore that has stopped for its undo copy, and is to be ordered again. */
-    private Optional<Outcome> executeSaved(JobRecord job, JobFollower follower)
-            throws RemoteException, InterruptedException {
-        boolean wasSaved = UndoPlanner.isSaved(stateStore.state(), job);
-        if (!wasSaved
-                && UndoPlanner.mustSave(job)
-                && !DeviceSettingsJobRunner.isSettingsJob(job)
-                && describe(job).filter(agent -> !agent.getSavesFirst()).isPresent()) {
-            throw ApiException.usage(
-                    "The agent is older than release 0.5, and cannot save what it would replace; nothing was restored",
-                    "Upgrade it, or give that data up with --no-undo");
-        }
-        Outcome outcome = execute(job, follower);
-        return !wasSaved && UndoCopier.asksForCopy(job, outcome)
-                ? undoCopier.save(job, outcome, follower.timeouts::requestedStopReason)
-                : Optional.of(outcome);
-    }
-
-    private Outcome execute(JobRecord job, JobFollower follower) throws RemoteException, InterruptedException {
-        StateQueries queries = stateStore.queries();
-        if (DeviceSettingsJobRunner.isSettingsJob(job)) {
-            return settingsRunner.run(queries, job);
-        }
-        JobOrder order = orderOf(queries, job);
-        Endpoint endpoint = JobPlanner.agentOf(queries, job);
-        progressTracker.attach(job.id(), order.getInput(), order.getOutput());
-        boolean responded = false;
-        Context.CancellableContext call = Context.current().withCancellation();
-        Context before = call.attach();
-        follower.call = call;
-        try {
-            follower.timeouts.recordContact(System.nanoTime());
-            Iterator<JobEvent> events = rpcClients.agent(endpoint, job.client()).run(order);
-            JobEventRateLimiter rateLimiter = new JobEventRateLimiter();
-            while (events.hasNext()) {
-                JobEvent event = events.next();
-                rateLimiter.throttle(event);
-                responded = true;
-                follower.timeouts.recordContact(System.nanoTime());
-                switch (event.getEventCase()) {
-                    case PROGRESS -> {
-                        Progress progress = event.getProgress();
-                        follower.reading = progress.getFiles() > 0 || progress.getBytesRead() > 0;
-                        progressTracker.recordProgress(job.id(), AgentReportTruncator.truncate(progress));
-                    }
-                    case LOG -> progressTracker.appendLog(job.id(), AgentReportTruncator.truncate(event.getLog()));
-                    case OUTCOME -> {
-                        Outcome outcome = AgentReportTruncator.truncate(event.getOutcome());
-                        progressTracker.recordProgress(job.id(), outcome.getTotals());
-                        return outcome;
-                    }
-                    case EVENT_NOT_SET -> LOG.debug("Job {}: {} sent an unknown event", job.id(), endpoint);
-                }
-            }
-            throw new RemoteException.Unknown(
-                    "Agent %s ended the stream of job %s without outcome".formatted(endpoint, job.id()), null);
-        } catch (StatusRuntimeException e) {
-            RemoteException remote = AgentReportTruncator.wrapError(e);
-            if (remote instanceof RemoteException.Refused refused && refused.isStaleEpoch()) {
-                throw new HigherEpoch(refused);
-            }
-            if (responded && !(remote instanceof RemoteException.Refused)) {
-                throw new Followed(remote);
-            }
-            throw remote;
-        } finally {
-            follower.timeouts.recordDisconnect();
-            follower.call = null;
-            call.detach(before);
-            call.cancel(null);
-        }
     }
 
     /** The order of an open job, with its ticket. */

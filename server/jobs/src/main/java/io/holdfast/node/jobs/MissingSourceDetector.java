@@ -150,13 +150,11 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
 
     /** Returns the sources to which an agent's counts refer: the listed sources, or a single named source. */
     private static List<String> countedSources(JobRecord job, long numberOfCounts) {
-        return numberOfCounts == 1 && Source.of(JobPlanner.input(job)).isPresent()
-                ? sources(job)
-                : Source.several(JobPlanner.input(job));
+        return numberOfCounts == 1 && Source.of(job.input()).isPresent() ? sources(job) : Source.several(job.input());
     }
 
     private static Optional<MissingSourceDetector> checkTotals(ClusterState state, JobRecord job, Outcome outcome) {
-        String source = Source.place(JobPlanner.input(job));
+        String source = Source.place(job.input());
         JobRecord before = earlierBackups(state, job.client())
                 .filter(j -> fileCount(j, source).isPresent())
                 .findFirst()
@@ -164,15 +162,14 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
         if (before == null) {
             return Optional.empty();
         }
-        long hadBytes = Source.several(JobPlanner.input(before)).isEmpty()
-                ? before.totals().sourceBytes()
-                : 0;
+        long hadBytes =
+                Source.several(before.input()).isEmpty() ? before.totals().sourceBytes() : 0;
         return checkTotals(state, job, outcome, fileCount(before, source).orElseThrow(), hadBytes);
     }
 
     private static Optional<MissingSourceDetector> checkTotals(
             ClusterState state, JobRecord job, Outcome outcome, long hadFiles, long hadBytes) {
-        String source = Source.place(JobPlanner.input(job));
+        String source = Source.place(job.input());
         long files = outcome.getFilesTotal();
         if (hasShrunk(state, job, hadFiles, files) || files == 0 && hadFiles > 0) {
             return Optional.of(new MissingSourceDetector(source, Kind.FILES, hadFiles, files));
@@ -192,7 +189,7 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
                 .map(before -> before.totals().sourceBytes())
                 .filter(had -> had >= MIN_SOURCE_BYTES && outcome.getSourceBytes() < had / 10)
                 .map(had -> new MissingSourceDetector(
-                        Source.place(JobPlanner.input(job)), Kind.BYTES, had, outcome.getSourceBytes()));
+                        Source.place(job.input()), Kind.BYTES, had, outcome.getSourceBytes()));
     }
 
     /** @param reportedCount files, or bytes for a named source; negative if the source is missing or empty */
@@ -247,8 +244,8 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
     }
 
     static List<String> sources(JobRecord job) {
-        List<String> parts = Source.several(JobPlanner.input(job));
-        return parts.isEmpty() ? List.of(Source.place(JobPlanner.input(job))) : parts;
+        List<String> parts = Source.several(job.input());
+        return parts.isEmpty() ? List.of(Source.place(job.input())) : parts;
     }
 
     /** Returns a source's file count in a backup; empty if the source is absent or incomplete there. */
@@ -262,7 +259,7 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
         List<String> files = optional.getOrDefault(SOURCE_FILES_KEY, "").lines().toList();
         List<String> sources = countedSources(job, files.size());
         if (sources.isEmpty()) {
-            return Source.place(JobPlanner.input(job)).equals(source)
+            return Source.place(job.input()).equals(source)
                     ? Optional.of(job.totals().files())
                     : Optional.empty();
         }
@@ -355,14 +352,11 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
 
     /** Returns the warning for a restore whose backup lacks sources, naming a backup that has each. */
     static String restoreWarning(ClusterState state, JobRecord restore, List<String> missing) {
-        Optional<JobRecord> backup = JobPlanner.pieceOf(restore.job()).flatMap(piece -> backupOf(state, piece));
+        Optional<JobRecord> backup = restore.piece().flatMap(piece -> backupOf(state, piece));
         List<String> sentences = new ArrayList<>();
         for (String source : missing) {
             String where = backup.flatMap(b -> newestBackupWith(state, b.client(), source))
-                    .map(j -> "it is in backup "
-                            + JobPlanner.pieceOf(j.job()).orElseThrow()
-                            + " of "
-                            + Moment.of(j.openedMicros()))
+                    .map(j -> "it is in backup " + j.piece().orElseThrow() + " of " + Moment.of(j.openedMicros()))
                     .orElse("no other backup is known to have it");
             String name = shellQuote(AgentReportTruncator.truncateLine(source));
             sentences.add("The backup lacks " + name + ", or most of it; " + where);
@@ -394,7 +388,7 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
     }
 
     String warningMessage(JobRecord job, ClientResource client) {
-        String location = Source.place(JobPlanner.input(job));
+        String location = Source.place(job.input());
         String sourceOption = location.equals(client.backupRoot()) ? "" : " --source " + shellQuote(location);
         String acceptCommand = "holdfast backup %s --accept-missing".formatted(client.name() + sourceOption);
         return switch (kind) {

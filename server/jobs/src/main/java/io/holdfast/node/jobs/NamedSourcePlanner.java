@@ -48,7 +48,7 @@ public final class NamedSourcePlanner {
 
     /** Whether a restore loads a dump or an image, and writes no tree of files. */
     public static boolean loadsDump(Job restore) {
-        Identifier output = restore.pairs().getFirst().output();
+        Identifier output = restore.output();
         return !RestoreSpec.of(restore).writesFiles() && !JobPlanner.isSystemRestore(output);
     }
 
@@ -130,7 +130,7 @@ public final class NamedSourcePlanner {
      * agent. An attacker who controls one must not gain the other through the dump.
      */
     static boolean isCrossMachineRestore(CatalogRecord row, JobRecord restore, ClientResource target) {
-        Identifier output = JobPlanner.output(restore);
+        Identifier output = restore.output();
         Optional<Identifier> dumped = sourceAt(
                         row, restoreRoot(row, RestoreSpec.of(output).from()))
                 .map(source -> Source.parse(source).identifier(output.endpoint(), "READ"));
@@ -170,7 +170,7 @@ public final class NamedSourcePlanner {
      * state, because the piece may be malicious.
      */
     static List<String> ownDatabasesAtTarget(StateQueries queries, CatalogRecord row, JobRecord restore) {
-        Identifier output = JobPlanner.output(restore);
+        Identifier output = restore.output();
         Optional<Source> target = Source.of(output).filter(named -> !named.isTree());
         if (target.isEmpty() || !restore.client().equals(row.client())) {
             return List.of();
@@ -270,7 +270,7 @@ public final class NamedSourcePlanner {
     static List<JobRecord> previousBackups(ClusterState state, JobRecord backup, CatalogRecord planned) {
         Site machine = isMadeAt(planned, Site.DR) ? Site.DR : Site.LOCAL;
         BiPredicate<UUID, Long> revoked = state.revokedSince();
-        return Source.allOf(JobPlanner.input(backup)).stream()
+        return Source.allOf(backup.input()).stream()
                 .map(Source::toString)
                 .flatMap(source ->
                         WalSource.isWal(source) ? Stream.of(source, WalSource.baseOf(source)) : Stream.of(source))
@@ -293,11 +293,11 @@ public final class NamedSourcePlanner {
 
     /** Returns a note for a file restore whose backup has dumps, so that nobody assumes that a database was restored. */
     static Optional<String> unrestoredDumpsNote(ClusterState state, JobRecord restore) {
-        Identifier output = JobPlanner.output(restore);
+        Identifier output = restore.output();
         if (Source.of(output).filter(target -> !target.isTree()).isPresent()) {
             return Optional.empty();
         }
-        return JobPlanner.pieceOf(restore.job())
+        return restore.piece()
                 .flatMap(piece -> JobPlanner.findBackupJob(state, piece))
                 .flatMap(JobRecord::row)
                 .flatMap(row -> unrestoredDumpsNote(row, output));
@@ -305,7 +305,7 @@ public final class NamedSourcePlanner {
 
     private static Optional<String> unrestoredDumpsNote(CatalogRecord row, Identifier output) {
         boolean leftOut = !fileSources(row).isEmpty()
-                && JobPlanner.includes(output).equals(fileSources(row))
+                && RestoreSpec.of(output).include().equals(fileSources(row))
                 && output.location().equals("/");
         List<String> dumps = namedSources(row)
                 .filter(source -> !Source.parse(source).isTree() && hasDump(row, source))
@@ -321,7 +321,7 @@ public final class NamedSourcePlanner {
     }
 
     private static boolean isIncluded(CatalogRecord row, Identifier output, String folder) {
-        List<String> include = JobPlanner.includes(output);
+        List<String> include = RestoreSpec.of(output).include();
         String root = row.root().equals("/") ? "" : row.root();
         return (include.isEmpty() ? Stream.of(RestoreSpec.of(output).from()) : include.stream())
                 .map(path -> root + "/" + path)

@@ -31,8 +31,7 @@ public final class OwnerRestoreParams {
 
     /** Marks an owner's restore as a copy or a test if its target is in the owner's test folder. */
     public static Job withCopyParams(ClusterState state, Job restore, UUID target) {
-        Job.Pair pair = restore.pairs().getFirst();
-        Identifier output = pair.output();
+        Identifier output = restore.output();
         Optional<OwnerResource> owner =
                 state.resource(target).flatMap(client -> ClientOwnership.ownerOf(state, client.resource()));
         Optional<String> name = owner.flatMap(o -> copyName(o, output.location()));
@@ -45,11 +44,7 @@ public final class OwnerRestoreParams {
         owner.flatMap(OwnerResource::testProgram)
                 .filter(_ -> isTest)
                 .ifPresent(program -> params.add(new Identifier.Param.KeyValue(PROGRAM_PARAM, program)));
-        return new Job(
-                restore.id(),
-                Optional.empty(),
-                List.of(new Job.Pair(
-                        pair.input(), new Identifier(output.endpoint(), output.method(), params, output.location()))));
+        return Job.of(restore.id(), restore.input(), output.withParams(params));
     }
 
     /** Returns the folder name if the path is a copy or test in the owner's test folder. */
@@ -72,15 +67,15 @@ public final class OwnerRestoreParams {
     public static boolean isRestoreTest(JobRecord job) {
         return job.isRestore()
                 && ClientOwnership.isOwnerJob(job)
-                && JobPlanner.output(job).param(COPY_PARAM).equals(Optional.of(TEST_VALUE));
+                && job.output().param(COPY_PARAM).equals(Optional.of(TEST_VALUE));
     }
 
     public static Optional<String> testProgram(JobRecord test) {
-        return JobPlanner.output(test).param(PROGRAM_PARAM);
+        return test.output().param(PROGRAM_PARAM);
     }
 
     public static String targetFolder(JobRecord copy) {
-        return JobPlanner.output(copy).location();
+        return copy.output().location();
     }
 
     /** Whether the permit of a client's owner covers the client and all current keys of its agents. */

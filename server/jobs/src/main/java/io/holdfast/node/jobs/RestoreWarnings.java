@@ -15,6 +15,7 @@ import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Source;
 import io.holdfast.transport.wire.RemoteException;
 import java.util.List;
@@ -36,8 +37,8 @@ record RestoreWarnings(RaftClusterStateStore stateStore, NodeRpcClients rpcClien
         if (reported.getLeftOut() == 0) {
             outcome = withCatalogOmissions(backup.get(), outcome);
         }
-        List<String> without = JobPlanner.missingSources(job);
-        if (JobPlanner.isSystemRestore(JobPlanner.output(job))) {
+        List<String> without = RestoreSpec.of(job.job()).without();
+        if (JobPlanner.isSystemRestore(job.output())) {
             outcome = withFolderGaps(backup.get(), outcome);
             // That warning has named the missing folders.
             without = without.stream().filter(Source::isNamed).toList();
@@ -95,7 +96,7 @@ record RestoreWarnings(RaftClusterStateStore stateStore, NodeRpcClients rpcClien
 
     /** Empty if the cluster state has forgotten the backup's job, and no catalog answers. */
     private Optional<CatalogRecord> restoredBackup(JobRecord restore) {
-        UUID piece = JobPlanner.pieceOf(restore.job()).orElseThrow();
+        UUID piece = restore.piece().orElseThrow();
         Optional<CatalogRecord> known =
                 JobPlanner.findBackupJob(stateStore.state(), piece).flatMap(JobRecord::row);
         try {

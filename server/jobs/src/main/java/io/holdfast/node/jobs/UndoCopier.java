@@ -23,10 +23,6 @@ import java.util.function.Supplier;
 public record UndoCopier(RaftClusterStateStore stateStore, JobProgressTracker progressTracker, JobRunner runner) {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
-    static boolean asksForCopy(JobRecord job, Outcome outcome) {
-        return job.isRestore() && EndReason.ofWord(outcome.getReason()) == EndReason.UNSAVED;
-    }
-
     /**
      * @param stop why the restore was asked to stop, once it was
      * @return how the restore ends; empty if it has its copy, and is to be ordered again

@@ -78,7 +78,7 @@ public final class UndoPlanner {
     }
 
     private static UUID undoIdOf(JobRecord restore) {
-        return JobPlanner.input(restore).param(ID_PARAM).map(UUID::fromString).orElse(restore.id());
+        return restore.input().param(ID_PARAM).map(UUID::fromString).orElse(restore.id());
     }
 
     /** An id that follows from another, and has its time. */
@@ -115,9 +115,7 @@ public final class UndoPlanner {
                 RestoreSpec.of(restore.job()).has(Flag.NO_UNDO)
                         ? RestoreOrder.Undo.GIVEN_UP
                         : isSaved(state, restore) ? RestoreOrder.Undo.SAVED : RestoreOrder.Undo.REQUIRED);
-        JobPlanner.input(restore)
-                .param(UNDOES_PARAM)
-                .ifPresent(id -> order.setUndoes(WireCodec.bytes(UUID.fromString(id))));
+        restore.input().param(UNDOES_PARAM).ifPresent(id -> order.setUndoes(WireCodec.bytes(UUID.fromString(id))));
         // A move first turns its target into a warm copy. Its undo must also revert what follows.
         UUID undoId = undoIdOf(restore);
         String target = RestoreSpec.of(restore.job()).target();
@@ -143,7 +141,7 @@ public final class UndoPlanner {
     }
 
     static UndoCopy linkOf(JobRecord copy) {
-        Identifier output = JobPlanner.output(copy);
+        Identifier output = copy.output();
         return new UndoCopy(
                 UUID.fromString(output.param(COPY_OF_PARAM).orElseThrow()),
                 UUID.fromString(output.param(ID_PARAM).orElseThrow()));
@@ -156,7 +154,7 @@ public final class UndoPlanner {
                 .unconfirmedSources(
                         Stream.concat(
                                         InPlaceRestores.sourcesConfirmedBy(restore),
-                                        JobPlanner.input(restore).param(RestoreSpec.SOURCE_PARAM).stream())
+                                        restore.input().param(RestoreSpec.SOURCE_PARAM).stream())
                                 .toList(),
                         JobMachine.siteOf(restore, queries),
                         Long.MAX_VALUE);
@@ -217,8 +215,8 @@ public final class UndoPlanner {
         UUID id = copyJobId(link.restore());
         Job.Pair pair = new Job.Pair(
                 Source.input(client.view().address(), source, List.of()),
-                JobPlanner.location(
-                        JobPlanner.backup(queries, client, source, List.of(), id, JobPlanner.pieceIdFor(id))));
+                JobPlanner.backup(queries, client, source, List.of(), id, JobPlanner.pieceIdFor(id))
+                        .output());
         return JobPlanner.withOutputParams(
                 new Job(id, Optional.empty(), List.of(pair)),
                 List.of(
@@ -283,7 +281,7 @@ public final class UndoPlanner {
                     restore = JobPlanner.withInputParam(restore, Identifier.keyValue(AFTER_PARAM, previous.toString()));
                 }
                 restore = InPlaceRestores.withOutdatedSources(
-                        restore, JobPlanner.paramValues(Identifier.parse(copy.location()), TAKES_OVER_PARAM));
+                        restore, Identifier.parse(copy.location()).values(TAKES_OVER_PARAM));
                 restore = InPlaceRestores.withConfirmedSources(restore, sourcesToServeAgain(queries, client, copy));
             }
             if (machine != MachinesInService.addressedMachine(client.view(), queries.activeSite())) {
@@ -297,7 +295,7 @@ public final class UndoPlanner {
     /** The sources that an undo took out of service, unless the other machine has worked since. */
     private static List<String> sourcesToServeAgain(StateQueries queries, Client client, CatalogRecord copy) {
         Site machine = machineOf(copy);
-        return JobPlanner.paramValues(Identifier.parse(copy.location()), LEAVES_PARAM).stream()
+        return Identifier.parse(copy.location()).values(LEAVES_PARAM).stream()
                 .filter(_ -> machine == MachinesInService.addressedMachine(client.view(), queries.activeSite()))
                 .filter(source -> LateBackup.newestAvailableMicros(
                                 queries.state(), client.id(), machine.peer(), source, Long.MAX_VALUE)
@@ -306,15 +304,12 @@ public final class UndoPlanner {
     }
 
     static boolean isUndo(JobRecord job) {
-        return job.isRestore() && JobPlanner.input(job).param(UNDOES_PARAM).isPresent();
+        return job.isRestore() && job.input().param(UNDOES_PARAM).isPresent();
     }
 
     /** The job that must be complete before an undo's restore begins. */
     static Optional<UUID> predecessorOf(JobRecord job) {
-        return JobPlanner.input(job)
-                .param(AFTER_PARAM)
-                .filter(_ -> job.isRestore())
-                .map(UUID::fromString);
+        return job.input().param(AFTER_PARAM).filter(_ -> job.isRestore()).map(UUID::fromString);
     }
 
     /** Whether a restore that an id would take back is still running. */
@@ -345,7 +340,7 @@ public final class UndoPlanner {
     static String otherWayToCopy(JobRecord job) {
         return isUndo(job)
                 ? ". An undo writes to the machine that was restored. To get what was saved onto the one in use: holdfast restore %s --target FOLDER"
-                        .formatted(JobPlanner.pieceOf(job.job()).orElseThrow())
+                        .formatted(job.piece().orElseThrow())
                 : "";
     }
 }

@@ -28,7 +28,6 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
-import io.holdfast.standard.Job;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.Site;
@@ -301,8 +300,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
         if (statements.all().isEmpty() || client.isEmpty()) {
             return;
         }
-        Job.Pair pair = job.job().pairs().getFirst();
-        Identifier own = job.isBackup() ? pair.input() : pair.output();
+        Identifier own = job.clientEnd();
         for (String method : withAgentFirst(Source.methodsOf(own), statements)) {
             MethodPusher.Result result = push(client.get(), JobPlanner.agentOf(queries, job), method, statements);
             if (!statements.rollouts().containsKey(method)) {

@@ -7,7 +7,6 @@ import io.holdfast.node.api.PlanRun.Task;
 import io.holdfast.node.api.PlanRun.TaskState;
 import io.holdfast.node.api.RunMode;
 import io.holdfast.node.jobs.AgentReportTruncator;
-import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.plans.SourceRestores.Purpose;
 import io.holdfast.node.state.BackupFactsReader;
 import io.holdfast.node.state.StateQueries.Client;
@@ -43,7 +42,7 @@ record RestoreReport(ClusterState state, PlanRun run, Task task, Client client, 
             return TaskResult.failed(job.message());
         }
         List<CatalogRecord> backups = history.get();
-        UUID piece = JobPlanner.pieceOf(job.job()).orElseThrow();
+        UUID piece = job.piece().orElseThrow();
         Optional<CatalogRecord> backup =
                 backups.stream().filter(row -> row.piece().equals(piece)).findFirst();
         String caveat = backup.map(row -> caveat(row, backups)).orElse("");

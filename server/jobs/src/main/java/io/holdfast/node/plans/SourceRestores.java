@@ -144,6 +144,6 @@ final class SourceRestores {
         if (!job.isRestore() || !job.level().equals(Flag.WARM.word())) {
             return false;
         }
-        return JobPlanner.input(job).param(RestoreSpec.SOURCE_PARAM).equals(Optional.of(source));
+        return job.input().param(RestoreSpec.SOURCE_PARAM).equals(Optional.of(source));
     }
 }

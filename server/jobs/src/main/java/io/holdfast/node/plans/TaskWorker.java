@@ -434,7 +434,7 @@ final class TaskWorker {
                 .flatMap(other -> Stream.ofNullable(other.progress().job()))
                 .flatMap(job -> context.stateStore().state().job(job).stream())
                 .filter(job -> job.state().isComplete())
-                .flatMap(job -> JobPlanner.pieceOf(job.job()).stream())
+                .flatMap(job -> job.piece().stream())
                 .findFirst();
         if (restored.isEmpty()) {
             return TaskResult.done("Not compared, since it was not restored");

@@ -12,7 +12,6 @@ import io.holdfast.node.api.resolve.BackupHistory;
 import io.holdfast.node.api.resolve.RestorePointResolver;
 import io.holdfast.node.jobs.ClusterHistory;
 import io.holdfast.node.jobs.JobMachine;
-import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.state.BackupFactsReader;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
@@ -155,15 +154,14 @@ public final class WarmCopies {
     }
 
     private static boolean applies(JobRecord update, RecoveryPoint point) {
-        return JobPlanner.pieceOf(update.job())
-                .equals(Optional.of(point.backup().piece()));
+        return update.piece().equals(Optional.of(point.backup().piece()));
     }
 
     WarmCopyView view(String source) {
         Optional<JobRecord> last = updates(source).stream().findFirst();
         Optional<RecoveryPoint> newest = choose(source, _ -> true, Unclean.TAKE);
         Optional<JobRecord> applied = last.filter(job -> job.state().isComplete() && !isInService(source));
-        Optional<Long> holds = applied.flatMap(job -> JobPlanner.pieceOf(job.job()))
+        Optional<Long> holds = applied.flatMap(job -> job.piece())
                 .flatMap(piece -> jobs.stream()
                         .flatMap(job -> job.row().stream())
                         .filter(row -> row.piece().equals(piece))

@@ -26,7 +26,7 @@ final class RoamingBackups {
             StateQueries queries, BackupStartTimes startTimes, Client client, Instant now) {
         List<JobRecord> backups = queries.state().jobsOf(client.id()).stream()
                 .filter(JobRecord::isLiveBackup)
-                .filter(j -> JobPlanner.coversAllSources(JobPlanner.input(j), client.view()))
+                .filter(j -> JobPlanner.coversAllSources(j.input(), client.view()))
                 .toList();
         Optional<JobRecord> last = backups.stream().findFirst();
         if (last.filter(j -> j.state() == JobState.OPEN || j.awaitsSuccessor()).isPresent()) {

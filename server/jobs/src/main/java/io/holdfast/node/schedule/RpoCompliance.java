@@ -2,7 +2,6 @@ package io.holdfast.node.schedule;
 
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Moment;
-import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.DerivedValueCache;
@@ -104,7 +103,7 @@ public record RpoCompliance(
                 }
                 if (isBackup(job, nowMicros)
                         && job.state() != JobState.OPEN
-                        && Source.place(JobPlanner.input(job)).equals(criteria.source())) {
+                        && Source.place(job.input()).equals(criteria.source())) {
                     addJob(job, !criteria.atBothSites() || job.isProtected());
                 }
             }

@@ -88,7 +88,7 @@ public record RtoCompliance(Duration target, Optional<Measured> measured) {
         return restore.state().isComplete()
                 && restore.totals().bytesRead() > 0
                 && !JobPlanner.isDryRun(restore.job())
-                && JobPlanner.pieceOf(restore.job())
+                && restore.piece()
                         .flatMap(piece -> JobPlanner.findBackupJob(state, piece))
                         .filter(read -> read.isGoodBackup() && read.client().equals(restore.client()))
                         .isPresent();

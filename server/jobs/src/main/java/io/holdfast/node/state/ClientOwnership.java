@@ -152,9 +152,7 @@ public final class ClientOwnership {
 
     /** Returns the client whose data a job handles: for a restore, the client whose backup it reads. */
     public static UUID sourceClientOf(JobRecord job) {
-        return job.isRestore()
-                ? sourceClientOf(job.job().pairs().getFirst().input()).orElse(job.client())
-                : job.client();
+        return job.isRestore() ? sourceClientOf(job.input()).orElse(job.client()) : job.client();
     }
 
     /** Returns the client whose backup a restore's input reads. Its id is the last segment of the storage path. */

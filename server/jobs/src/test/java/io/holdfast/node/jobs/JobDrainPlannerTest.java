@@ -64,7 +64,7 @@ class JobDrainPlannerTest {
         assertThat(next.level()).isEqualTo(job.level());
         assertThat(next.job().pairs().getFirst().input())
                 .isEqualTo(job.job().pairs().getFirst().input());
-        assertThat(JobPlanner.pieceOf(next.job())).isNotEqualTo(JobPlanner.pieceOf(job.job()));
+        assertThat(next.piece()).isNotEqualTo(job.piece());
         JobRecord before = cluster.job(job.id());
         assertThat(before.continuedBy()).contains(next.id());
         assertThat(JobDrainPlanner.displayMessage(cluster.state(), before))

@@ -89,8 +89,8 @@ class JobPlannerTest {
             assertThat(job.id()).isEqualTo(TestCluster.jobId(1));
             assertThat(pair(job).input()).hasToString("127.10.11.22:3456?READ?/data");
             assertThat(pair(job).output()).hasToString(OUTPUT);
-            assertThat(JobPlanner.location(job)).hasToString(OUTPUT);
-            assertThat(JobPlanner.pieceOf(job)).contains(TestCluster.pieceId(1));
+            assertThat(job.output()).hasToString(OUTPUT);
+            assertThat(job.piece()).contains(TestCluster.pieceId(1));
         }
     }
 
@@ -103,7 +103,7 @@ class JobPlannerTest {
                     .job();
             assertThat(pair(job).input()).hasToString(READ);
             assertThat(pair(job).output()).hasToString("127.10.11.22:3456?WRITE?/target");
-            assertThat(JobPlanner.pieceOf(job)).contains(TestCluster.pieceId(1));
+            assertThat(job.piece()).contains(TestCluster.pieceId(1));
         }
     }
 
@@ -111,7 +111,7 @@ class JobPlannerTest {
     void aJobThatNamesNoPieceHasNone() {
         Identifier any = Identifier.parse("127.10.11.22:3456?READ?/data");
         Job job = new Job(TestCluster.jobId(1), Optional.empty(), List.of(new Job.Pair(any, any)));
-        assertThat(JobPlanner.pieceOf(job)).isEmpty();
+        assertThat(job.piece()).isEmpty();
     }
 
     @Test

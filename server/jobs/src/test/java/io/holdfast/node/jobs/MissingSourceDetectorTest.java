@@ -288,7 +288,7 @@ class MissingSourceDetectorTest {
                 "restore",
                 TestCluster.CRIT,
                 "");
-        assertThat(JobPlanner.missingSources(restore)).containsExactly("/srv/b");
+        assertThat(RestoreSpec.of(restore.job()).without()).containsExactly("/srv/b");
         assertThat(MissingSourceDetector.restoreWarning(cluster.state(), restore, List.of("/srv/b")))
                 .contains("lacks /srv/b", "backup " + TestCluster.pieceId(1));
         cluster.markProtected(whole);

@@ -165,7 +165,7 @@ class NamedSourcePlannerTest {
     void aDumpHasNoOldPlaceAmongTheFiles() {
         CatalogRecord row = piece("/etc", "postgres://orders");
         JobRecord all = restore(row, "/", "");
-        assertThat(JobPlanner.includes(output(all))).containsExactly("etc");
+        assertThat(RestoreSpec.of(output(all)).include()).containsExactly("etc");
         assertThat(NamedSourcePlanner.unrestoredDumpsNote(cluster.state(), all).orElseThrow())
                 .contains("nothing of postgres://orders");
         assertThat(NamedSourcePlanner.unrestoredDumpsNote(cluster.state(), restore(row, "/new", ""))

@@ -55,7 +55,7 @@ class SystemBackupTest {
 
     @Test
     void theBackupListsTheSystemBesideTheSources() {
-        Identifier input = JobPlanner.input(backup);
+        Identifier input = backup.input();
 
         assertThat(Source.several(input)).containsExactly("/", "/srv", "postgres://shop", "rescue://system");
         assertThat(Source.methodsOf(input)).containsExactly("files", "postgres", "rescue");

@@ -215,7 +215,7 @@ final class RehearsalRun {
 
     /** Whether the job's backup has expired at this site while the other site keeps it. */
     private boolean hasExpiredHere(ClusterState state, JobRecord job) {
-        return JobPlanner.pieceOf(job.job())
+        return job.piece()
                 .flatMap(state::soleKeepingSite)
                 .filter(keeper -> keeper != config.site())
                 .isPresent();
@@ -344,7 +344,7 @@ final class RehearsalRun {
         List<CatalogRow> rows = new ArrayList<>();
         for (JobRecord job : jobs) {
             sandbox.requireNotStopped();
-            UUID piece = JobPlanner.pieceOf(job.job()).orElseThrow();
+            UUID piece = job.piece().orElseThrow();
             Optional<CatalogPiece> row = sandbox.catalog().get(piece);
             if (row.isEmpty()) {
                 if (!isForgotten(production, piece)) {

@@ -20,7 +20,7 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-class DeviceSettingsJobRunnerTest {
+class DeviceSettingsExecutorTest {
     private static StorageTarget having(byte[]... frames) {
         return (StorageTarget) Proxy.newProxyInstance(
                 StorageTarget.class.getClassLoader(),
@@ -53,11 +53,11 @@ class DeviceSettingsJobRunnerTest {
             ChunkId piece = Frame.id(top);
             StorageTarget near = having(top, root);
 
-            assertThat(DeviceSettingsJobRunner.fetch(near, Optional.of(having(top, root, data)), piece)
+            assertThat(DeviceSettingsExecutor.fetch(near, Optional.of(having(top, root, data)), piece)
                             .getData()
                             .toByteArray())
                     .isEqualTo(data);
-            assertThatThrownBy(() -> DeviceSettingsJobRunner.fetch(near, Optional.empty(), piece))
+            assertThatThrownBy(() -> DeviceSettingsExecutor.fetch(near, Optional.empty(), piece))
                     .hasMessage("not here");
         }
     }

@@ -21,6 +21,7 @@ import io.holdfast.chunk.StoreException;
 import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.JobRecord;
@@ -30,7 +31,6 @@ import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier;
-import io.holdfast.standard.Job;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.TagRule;
 import io.holdfast.storage.client.StorageClient;
@@ -49,15 +49,21 @@ import org.slf4j.LoggerFactory;
  * Backs up and restores one device's settings. Devices are too small to contact a storage service, so this node relays the piece's
  * three encrypted frames. Blocks; thread-safe.
  */
-public final class DeviceSettingsJobRunner {
-    private static final Logger LOG = LoggerFactory.getLogger(DeviceSettingsJobRunner.class);
+public final class DeviceSettingsExecutor implements JobExecutor {
+    private static final Logger LOG = LoggerFactory.getLogger(DeviceSettingsExecutor.class);
 
+    private final RaftClusterStateStore stateStore;
     private final NodeRpcClients rpcClients;
     private final DeviceConnection.Factory connectionFactory;
     private final JobProgressTracker progressTracker;
     private final SecurityAlarmSink alarms;
 
-    DeviceSettingsJobRunner(NodeRpcClients rpcClients, JobProgressTracker progressTracker, SecurityAlarmSink alarms) {
+    DeviceSettingsExecutor(
+            RaftClusterStateStore stateStore,
+            NodeRpcClients rpcClients,
+            JobProgressTracker progressTracker,
+            SecurityAlarmSink alarms) {
+        this.stateStore = stateStore;
         this.rpcClients = rpcClients;
         this.connectionFactory = DeviceConnection.grpcFactory(rpcClients);
         this.progressTracker = progressTracker;
@@ -65,18 +71,15 @@ public final class DeviceSettingsJobRunner {
     }
 
     static boolean isSettingsJob(JobRecord job) {
-        Job.Pair pair = job.job().pairs().getFirst();
-        return SettingsPieceCodec.isSettingsIdentifier(job.isBackup() ? pair.input() : pair.output());
+        return SettingsPieceCodec.isSettingsIdentifier(job.clientEnd());
     }
 
-    /**
-     * Runs the job and returns its outcome, as an agent would.
-     *
-     * @throws RemoteException if the device refuses or is unreachable, or this node's epoch is stale
-     */
-    Outcome run(StateQueries queries, JobRecord job) throws RemoteException {
+    @Override
+    public Attempt attempt(JobRecord job, JobFollower follower) throws RemoteException {
+        StateQueries queries = stateStore.queries();
         try (DeviceConnection connection = connectionFactory.connect(JobPlanner.agentOf(queries, job), job.client())) {
-            return job.isBackup() ? backUp(queries, job, connection) : restore(queries, job, connection);
+            return new Attempt.Ended(
+                    job.isBackup() ? backUp(queries, job, connection) : restore(queries, job, connection));
         }
     }
 
@@ -106,8 +109,8 @@ public final class DeviceSettingsJobRunner {
 
     private Outcome backUp(StateQueries queries, JobRecord job, DeviceConnection connection) throws RemoteException {
         JobOrder order = JobOrderFactory.backupOrder(queries, job, rpcClients.context());
-        CatalogRecord ordered = WireCodec.record(
-                JobPlanner.pieceOf(job.job()).orElseThrow(), order.getBackup().getFields());
+        CatalogRecord ordered =
+                WireCodec.record(job.piece().orElseThrow(), order.getBackup().getFields());
         requireSupportedParams(Identifier.parse(order.getInput()), ordered);
         progressTracker.attach(job.id(), order.getInput(), order.getOutput());
         ReadSettingsReply reply = connection.read(ReadSettingsRequest.newBuilder()
@@ -191,7 +194,7 @@ public final class DeviceSettingsJobRunner {
     }
 
     private Outcome restore(StateQueries queries, JobRecord job, DeviceConnection connection) throws RemoteException {
-        UUID id = JobPlanner.pieceOf(job.job()).orElseThrow();
+        UUID id = job.piece().orElseThrow();
         JobOrder order;
         SettingsPiece piece;
         try {
