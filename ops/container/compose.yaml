@@ -1,4 +1,4 @@
-# Two sites and one client on one machine, to try Holdfast: see docs/containers.md. ops/package puts this file beside the
+# Two sites and one client on one machine, to try Holdfast: see docs/packages.md. ops/package puts this file beside the
 # programs, with the version in .env. There, with a passphrase in passphrase.txt:
 #   docker compose up -d
 #   docker compose run --rm holdfast backup demo

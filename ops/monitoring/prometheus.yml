@@ -1,4 +1,4 @@
-# What Prometheus needs to watch a cluster; see docs/alerts.md. Name every node.
+# What Prometheus needs to watch a cluster; see docs/monitoring.md. Name every node.
 rule_files: [rules.yml]
 scrape_configs:
   - job_name: holdfast

@@ -39,7 +39,7 @@ def package_format() -> str:
                     return FORMATS[name]
     raise Failed(
         "This system is of neither Debian's nor Red Hat's family. "
-        "Enrol it with a join command; see docs/enrolment.md."
+        "Enrol it with a join command; see docs/clients.md."
     )
 
 

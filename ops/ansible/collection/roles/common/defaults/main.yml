@@ -1,4 +1,4 @@
-# docs/ansible.md describes these. ops/ansible/build sets the version.
+# docs/automation.md describes these. ops/ansible/build sets the version.
 holdfast_version: '0.0'
 holdfast_packages: ''
 holdfast_repository: ''

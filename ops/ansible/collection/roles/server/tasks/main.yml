@@ -40,7 +40,7 @@
 
 - name: Leave another version alone
   ansible.builtin.debug:
-    msg: The server has version {{ holdfast_installed }}, not {{ holdfast_version }}, and keeps it. Nodes are upgraded in turn; see docs/upgrade.md.
+    msg: The server has version {{ holdfast_installed }}, not {{ holdfast_version }}, and keeps it. Nodes are upgraded in turn; see docs/packages.md.
   when: holdfast_installed not in ['', holdfast_version | string]
 
 - name: Configure the repository

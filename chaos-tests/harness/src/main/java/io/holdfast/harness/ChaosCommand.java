@@ -36,7 +36,7 @@ import picocli.CommandLine.ParameterException;
         sortOptions = false,
         usageHelpWidth = 100,
         description =
-                "Runs workloads against a real cluster under faults, and checks the history. Needs root. See docs/chaos.md.",
+                "Runs workloads against a real cluster under faults, and checks the history. Needs root. See docs/dev/chaos.md.",
         footer = {
             "",
             "Exit code: 0 valid, 1 invalid, 2 usage, 3 unknown.",

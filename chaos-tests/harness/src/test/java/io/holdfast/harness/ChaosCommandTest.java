@@ -59,7 +59,7 @@ class ChaosCommandTest {
 
     @Test
     void theManualNamesEverythingThatIsListed() throws Exception {
-        String manual = Files.readString(Path.of(System.getProperty("holdfast.sources"), "docs/chaos.md"));
+        String manual = Files.readString(Path.of(System.getProperty("holdfast.sources"), "docs/dev/chaos.md"));
         OptionListing.json()
                 .values()
                 .forEach(values ->

@@ -12,7 +12,7 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** This build runs beside {@link Release#OLDEST_PEER} during a rolling upgrade: see docs/compatibility.md. */
+/** This build runs beside {@link Release#OLDEST_PEER} during a rolling upgrade: see docs/dev/compatibility.md. */
 class CompatibilityTest {
     private static final Path BASELINES = Path.of("src/test/compat");
     private static final Path PEER = BASELINES.resolve(Release.OLDEST_PEER.toString());

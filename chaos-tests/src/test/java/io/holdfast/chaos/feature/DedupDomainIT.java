@@ -64,7 +64,7 @@ class DedupDomainIT {
 
             cluster.restoresTo(old, digest, "old");
             assertThat(cluster.says(0, "ls", old.toString())).contains("d6");
-            // Content ids differ between domains, so the move begins a new version: docs/find.md.
+            // Content ids differ between domains, so the move begins a new version: docs/restore.md.
             assertThat(cluster.says(0, "find", "file 7", "--client", CRIT, "--json"))
                     .contains("\"backups\" : 3", "\"backups\" : 1", old.toString());
             for (UUID piece : List.of(old, moved)) {

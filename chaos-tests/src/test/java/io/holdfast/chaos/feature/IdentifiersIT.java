@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
 /**
- * The example identifiers of docs/identifiers.md, at their real addresses, and a client of databases; the site is lost at the
+ * The example identifiers of docs/methods.md, at their real addresses, and a client of databases; the site is lost at the
  * end. A loop device stands for fibre channel, a script for {@code rman}, and a btrfs for the storage array. Needs root.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)

@@ -22,7 +22,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Attacks and ordinary days on real files. Prints the figures of docs/ransomware.md. */
+/** Attacks and ordinary days on real files. Prints the figures of docs/dev/rules.md. */
 @Tag("gate")
 class RansomwareIT extends ConsoleFixture {
     private static final String NODE = "127.66.6.1";

@@ -25,7 +25,7 @@ import picocli.CommandLine.Option;
         sortOptions = false,
         usageHelpWidth = 100,
         description =
-                "Plays a sequence of operations and disasters, and compares the cluster with a model after each step. Needs root. See docs/chaos.md.",
+                "Plays a sequence of operations and disasters, and compares the cluster with a model after each step. Needs root. See docs/dev/chaos.md.",
         footer = {
             "",
             "Exit code: 0 valid, 1 invalid, 2 usage, 3 unknown.",

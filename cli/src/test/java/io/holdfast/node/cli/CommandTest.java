@@ -590,7 +590,7 @@ class CommandTest {
         assertThat(asked("ls", "crit:home").err()).contains("crit:/home");
         assertThat(asked("versions", "crit:/home/docs").err()).contains("is a folder");
 
-        // The pair of docs/identifiers.md.
+        // The pair of docs/methods.md.
         String store = "127.10.11.44:6543";
         r = asked("job", "run", "10.0.0.1:3456?READ?/home/x", store + "?WRITE:dedupe?/m", "--full");
         assertThat(r.code()).as(r.err()).isZero();

@@ -24,6 +24,7 @@ import picocli.CommandLine;
 /** The README and docs/ say what the program has: its commands, its messages, its files. */
 class DocsTest {
     private static final Path DOCS = Path.of("../docs");
+    private static final int MAX_WORDS = 50_000;
     private static final String BLOCK = "(?s)```[a-z]*\n(.*?)```";
     private static final CommandLine LINE = HoldfastCommand.line();
 
@@ -79,6 +80,25 @@ class DocsTest {
                         .map(page -> "(" + DOCS.relativize(page) + ")")
                         .filter(link -> !link.equals("(README.md)"))
                         .toList());
+    }
+
+    @Test
+    void theManualIsShort() throws IOException {
+        int words = 0;
+        for (Path page : manual()) {
+            words += all("(\\S+)", Files.readString(page)).size();
+        }
+        assertThat(words).isPositive().isLessThanOrEqualTo(MAX_WORDS);
+    }
+
+    /** A figure that looks like a release, such as 0.4 GB, needs a smaller unit. */
+    @Test
+    void theManualNamesNoRelease() throws IOException {
+        for (Path page : manual()) {
+            assertThat(all("(?<![\\d.])(0\\.[1-9])(?!\\d)", Files.readString(page)))
+                    .as("%s: only CHANGELOG.md names releases", page)
+                    .isEmpty();
+        }
     }
 
     @Test
@@ -208,6 +228,13 @@ class DocsTest {
 
     private static List<Path> pages() throws IOException {
         return Stream.concat(Stream.of(Path.of("../README.md")), files(DOCS, ".md").stream())
+                .toList();
+    }
+
+    /** The users' pages: all but those in docs/dev. */
+    private static List<Path> manual() throws IOException {
+        return files(DOCS, ".md").stream()
+                .filter(page -> !page.startsWith(DOCS.resolve("dev")))
                 .toList();
     }
 

@@ -24,7 +24,7 @@ record Approver(String name, String key, Instant since) {
             throw ApiException.forbidden(
                     "Refused: two-person approval needs signatures, and this request of %s has none"
                             .formatted(caller.id()),
-                    "Use the command or the console, which sign; see docs/api.md");
+                    "Use the command or the console, which sign; see docs/automation.md");
         }
         X509Certificate own = request.chain().getFirst();
         return new Approver(

@@ -278,7 +278,7 @@ final class S3Bucket implements Bucket {
                 s3.abortMultipartUpload(
                         r -> r.bucket(bucketName).key(fullKey(key)).uploadId(upload));
             } catch (RuntimeException left) {
-                // The parts remain until a lifecycle rule removes them; see docs/object-storage.md.
+                // The parts remain until a lifecycle rule removes them; see docs/storage.md.
             }
             throw e;
         }

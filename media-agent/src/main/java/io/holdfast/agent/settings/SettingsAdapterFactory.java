@@ -58,7 +58,7 @@ public final class SettingsAdapterFactory {
         } catch (NoSuchFileException e) {
             // No inline example: nodes turn double quotes in an agent's message into single ones.
             throw new IOException(
-                    "There is no %s. Write into it a JSON object with the keys folder (where the settings are) and tag (what kind of device this is); docs/devices.md has examples"
+                    "There is no %s. Write into it a JSON object with the keys folder (where the settings are) and tag (what kind of device this is); docs/appliances.md has examples"
                             .formatted(file),
                     e);
         } catch (FormatException e) {

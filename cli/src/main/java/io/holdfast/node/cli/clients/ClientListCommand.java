@@ -25,7 +25,7 @@ import picocli.CommandLine.Command;
 /** Lists clients. */
 @Command(
         name = "list",
-        description = "List the clients with their last successful and next scheduled backup.",
+        description = "List the clients with their last good and next scheduled backup.",
         footer = {"", "Example: holdfast client list --json"})
 public final class ClientListCommand extends ApiCommand {
     /**

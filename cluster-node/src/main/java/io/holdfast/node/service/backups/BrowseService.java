@@ -146,7 +146,7 @@ public final class BrowseService implements BrowseApi {
     public Download startDownload(DownloadRequest request) {
         Caller caller = Caller.current().orElseThrow();
         if (!(caller.signed() instanceof SignedRequest signed)) {
-            throw ApiException.usage("A download needs a signed request", "Sign it as docs/api.md describes");
+            throw ApiException.usage("A download needs a signed request", "Sign it as docs/automation.md describes");
         }
         StateQueries queries = state.get();
         CatalogRow row = pieces.catalogRow(queries, request.piece());

@@ -84,7 +84,7 @@ public enum EditableResourceType {
             optional(
                     "maxShrink",
                     "PERCENT",
-                    "Warn, and keep earlier successful backups, when a source of ten or more files loses"
+                    "Warn, and keep earlier good backups, when a source of ten or more files loses"
                             + " more than this percentage of them, or a dump of its bytes. Default: 50."),
             optional(
                     "quota",
@@ -166,7 +166,7 @@ public enum EditableResourceType {
             optional(
                     "awayLimit",
                     "TIME",
-                    "How long a roaming client may go without a successful backup before that is reported. Default: 7d."),
+                    "How long a roaming client may go without a good backup before that is reported. Default: 7d."),
             optional("critical", BOOLEAN_LABEL, "The business needs this client after a failover."),
             required(
                     "source",

@@ -73,7 +73,7 @@ class MonitoringTest {
         Set<String> needs = new TreeSet<>(NeedSeverity.WARNINGS);
         needs.removeAll(Set.of("test", "warned-backup", AlertLine.KIND_SWITCHOVER));
         assertThat(found("rules.yml", "kind[=!]~\"([^\"]+)")).hasSize(2).containsOnly(String.join("|", needs));
-        assertThat(found("../../docs/alerts.md", "\\| warning \\|(.*)").getFirst())
+        assertThat(found("../../docs/monitoring.md", "\\| warning \\|(.*)").getFirst())
                 .contains(needs);
     }
 }

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Puts a machine into service when a job shows that it has a source's current data; see docs/stand-ins.md. Blocks; thread-safe. */
+/** Puts a machine into service when a job shows that it has a source's current data; see docs/failover.md. Blocks; thread-safe. */
 record MachineConfirmer(RaftClusterStateStore stateStore, NodeRpcClients rpcClients) {
     private static final Logger LOG = LoggerFactory.getLogger(MachineConfirmer.class);
 

@@ -7,7 +7,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.function.ToLongFunction;
 
-/** Decides whether a backup's changes look like ransomware, given its client's history. Pure; docs/ransomware.md states the rule. */
+/** Decides whether a backup's changes look like ransomware, given its client's history. Pure; docs/dev/rules.md states the rule. */
 final class RansomwareRule {
     private static final long MIN_FILES = 20;
     private static final long MIN_PERCENT = 2;

@@ -66,7 +66,7 @@ final class RequestSignatureCheck {
             throw refusal(
                     request,
                     "it is not what operator " + signer.id() + " has signed",
-                    "Somebody between operator and node %s has changed it, or signs wrongly; see docs/api.md."
+                    "Somebody between operator and node %s has changed it, or signs wrongly; see docs/automation.md."
                             .formatted(tls.identity().id()));
         }
         requireRecent(request, signer);
