@@ -283,6 +283,7 @@ class PortalPagesTest {
                 null,
                 List.of(new JobView.Pair(output, output)),
                 List.of(),
+                null,
                 null);
         ANSWERS.put("job", job);
         ANSWERS.put("startRestore", job);

@@ -279,7 +279,17 @@ final class ScopedViews {
         }
         return backup
                 ? job.withLog(log)
-                : with(job, Map.of("log", log, "identifiers", List.of(), "message", redactMessage(job.message())));
+                : with(
+                        job,
+                        Map.of(
+                                "log",
+                                log,
+                                "identifiers",
+                                List.of(),
+                                "message",
+                                redactMessage(job.message()),
+                                "dryRun",
+                                NULL_VALUE));
     }
 
     static JobSearchApi.Found searchJobs(ClientScope scope, JobSearchApi.Search search) {

@@ -53,7 +53,8 @@ public record JobView(
         Safety safety,
         List<Pair> identifiers,
         List<LogLine> log,
-        @Nullable String reason) {
+        @Nullable String reason,
+        @Nullable DryRun dryRun) {
     public JobView {
         identifiers = List.copyOf(identifiers);
         log = List.copyOf(log);
@@ -86,7 +87,8 @@ public record JobView(
                 safety,
                 identifiers,
                 lines,
-                reason);
+                reason,
+                dryRun);
     }
 
     /** The state of a job. */
@@ -165,6 +167,17 @@ public record JobView(
             boolean green,
             @Nullable String waitsFor,
             boolean away) {}
+
+    /**
+     * What the dry run of a restore of files has found. Only the leader that ran it knows this.
+     *
+     * @param files how many would be written, with {@code bytes} in all
+     * @param replaced how many of those would take the place of another
+     * @param kept how many are there, and would stay as they are
+     * @param free bytes on the target's disk; -1 when unknown
+     * @param caution what else the agent says; may be empty
+     */
+    public record DryRun(long files, long bytes, long replaced, long kept, long removed, long free, String caution) {}
 
     /** One pair of identifiers. */
     public record Pair(IdentifierView input, IdentifierView output) {}

@@ -34,6 +34,7 @@ class JobCommandSupportTest {
                 new FakeNodeApi("a", "LEADER", true).safety,
                 List.of(new JobView.Pair(output, output)),
                 List.of(),
+                null,
                 null));
     }
 

@@ -6,6 +6,7 @@ import io.holdfast.agent.method.Parameters;
 import io.holdfast.agent.piece.JobStorage;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.proto.v1.BackupOrder;
+import io.holdfast.agent.proto.v1.DryRunCounts;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.RestoreOrder;
 import io.holdfast.agent.stream.UndoFolder;
@@ -24,6 +25,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Collectors;
@@ -279,9 +281,7 @@ public final class FilesMethod implements Method {
     }
 
     private static Outcome.Builder withChanges(Outcome.Builder outcome, String changes) {
-        return changes.isEmpty()
-                ? outcome
-                : outcome.setMessage(outcome.getMessage().isEmpty() ? changes : outcome.getMessage() + ". " + changes);
+        return outcome.setMessage(sentences(outcome.getMessage(), changes));
     }
 
     private static boolean isForeign(RestoreOrder order) {
@@ -291,10 +291,15 @@ public final class FilesMethod implements Method {
     /** Appends cautions for the operator to the message. They are not warnings, because the restore did what was ordered. */
     private static Outcome.Builder withCautions(
             Outcome.Builder outcome, RestoreOrder order, PrivilegedFileCounts privileged, String symlinkNotice) {
-        return outcome.setMessage(
-                Stream.of(outcome.getMessage(), isForeign(order) ? privileged.caution() : "", symlinkNotice)
-                        .filter(sentence -> !sentence.isEmpty())
-                        .collect(Collectors.joining(". ")));
+        String cautions = sentences(isForeign(order) ? privileged.caution() : "", symlinkNotice);
+        if (outcome.hasDryRun()) {
+            outcome.getDryRunBuilder().setCaution(cautions);
+        }
+        return outcome.setMessage(sentences(outcome.getMessage(), cautions));
+    }
+
+    private static String sentences(String... parts) {
+        return Stream.of(parts).filter(part -> !part.isEmpty()).collect(Collectors.joining(". "));
     }
 
     private static Overwrite overwriteMode(RestoreOrder order) {
@@ -328,25 +333,31 @@ public final class FilesMethod implements Method {
         return outcome;
     }
 
-    /** Returns a sentence about the free space on the target's disk; empty if unknown. */
-    private static String freeSpaceMessage(String target) {
-        for (File at = new File(target); at != null; at = at.getParentFile()) {
-            if (at.getTotalSpace() > 0) {
-                return String.format(Locale.ROOT, ". %,d bytes are free there", at.getUsableSpace());
-            }
-        }
-        return "";
+    /** Returns the free space on the target's disk; empty if unknown. */
+    private static Optional<Long> freeBytes(String target) {
+        return Stream.iterate(new File(target), Objects::nonNull, File::getParentFile)
+                .filter(at -> at.getTotalSpace() > 0)
+                .findFirst()
+                .map(File::getUsableSpace);
     }
 
     private static Outcome.Builder outcome(RestorePreview.Result result, String target, int warnings) {
+        Optional<Long> free = freeBytes(target);
+        DryRunCounts.Builder counts = DryRunCounts.newBuilder()
+                .setBytes(result.bytes())
+                .setReplaced(result.replaced())
+                .setRemoved(result.removed());
+        free.ifPresent(counts::setFreeBytes);
         return Outcome.newBuilder()
+                .setDryRun(counts)
                 .setState(
                         result.errors() > 0
                                 ? Outcome.State.FAILED
                                 : warnings > 0 ? Outcome.State.COMPLETED_WITH_WARNINGS : Outcome.State.COMPLETED)
                 .setWarnings(warnings)
                 .setMessage(result.summary()
-                        + freeSpaceMessage(target)
+                        + free.map(bytes -> String.format(Locale.ROOT, ". %,d bytes are free there", bytes))
+                                .orElse("")
                         + (result.errors() > 0 ? ". " + result.errors() + " could not; the log names each" : ""))
                 .setFilesTotal(result.created() + result.replaced())
                 .setFilesUnchanged(result.kept());

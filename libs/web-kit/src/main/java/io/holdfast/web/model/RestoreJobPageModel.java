@@ -9,7 +9,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
-import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,40 +27,8 @@ public record RestoreJobPageModel(
         @Nullable ApiException error) {
     public static final int ROWS_PER_PAGE = 50;
 
-    private static final Pattern DRY_RUN_MESSAGE_PATTERN = Pattern.compile(
-            "Would restore # files of # bytes: # new, # in place of what is there; # stay as they are(?:; # would be removed)?\\. Nothing was written(?:\\. # bytes are free there)?(?:\\. )?(.*)"
-                    .replace("#", "(\\d{1,3}(?:,\\d{3}){0,5})"));
-
-    /**
-     * What a dry run has found.
-     *
-     * @param free bytes on the target's disk; -1 when unknown
-     * @param caution what else its agent says; may be empty
-     */
-    public record Counted(long files, long bytes, long replaced, long kept, long removed, long free, String caution) {
-        /** Parses the job's message, the only place that stores these numbers. Empty if the agent words it differently. */
-        static Optional<Counted> parse(String message) {
-            return DRY_RUN_MESSAGE_PATTERN
-                    .matcher(message)
-                    .results()
-                    .findFirst()
-                    .map(m -> new Counted(
-                            number(m.group(1)),
-                            number(m.group(2)),
-                            number(m.group(4)),
-                            number(m.group(5)),
-                            m.group(6) == null ? 0 : number(m.group(6)),
-                            m.group(7) == null ? -1 : number(m.group(7)),
-                            m.group(8)));
-        }
-
-        private String removalSuffix() {
-            return removed > 0 ? ", and remove " + PageFormat.count(removed) : "";
-        }
-
-        private static long number(String digits) {
-            return Long.parseLong(digits.replace(",", ""));
-        }
+    private static String removalSuffix(JobView.DryRun counts) {
+        return counts.removed() > 0 ? ", and remove " + PageFormat.count(counts.removed()) : "";
     }
 
     public boolean isDryRun() {
@@ -72,14 +39,14 @@ public record RestoreJobPageModel(
         return job.state() == JobView.State.OPEN;
     }
 
-    public Optional<Counted> dryRunCounts() {
-        return Counted.parse(job.message());
+    public Optional<JobView.DryRun> dryRunCounts() {
+        return Optional.ofNullable(job.dryRun());
     }
 
     /** Whether the restore would overwrite files. Without dry-run counts, whether its mode allows that. */
     public boolean overwritesFiles() {
         return dryRunCounts()
-                .map(c -> c.replaced > 0 || c.removed > 0)
+                .map(c -> c.replaced() > 0 || c.removed() > 0)
                 .orElse(plan.overwrite().replaces());
     }
 
@@ -112,11 +79,11 @@ public record RestoreJobPageModel(
         }
         if (isDryRun()) {
             return dryRunCounts()
-                    .filter(c -> c.replaced > 0 || c.removed > 0)
-                    .map(c -> "This would overwrite " + PageFormat.count(c.replaced, "file") + c.removalSuffix())
+                    .filter(c -> c.replaced() > 0 || c.removed() > 0)
+                    .map(c -> "This would overwrite " + PageFormat.count(c.replaced(), "file") + removalSuffix(c))
                     .orElse(
                             dryRunCounts()
-                                            .filter(c -> c.free >= 0 && c.free < c.bytes)
+                                            .filter(c -> c.free() >= 0 && c.free() < c.bytes())
                                             .isPresent()
                                     ? "There may not be enough free space"
                                     : "Ready to restore");
@@ -131,9 +98,9 @@ public record RestoreJobPageModel(
         return "Restore"
                 + dryRunCounts()
                         .map(c -> " "
-                                + PageFormat.count(c.files, "file")
-                                + (c.replaced > 0 ? ", overwrite " + PageFormat.count(c.replaced) : "")
-                                + c.removalSuffix())
+                                + PageFormat.count(c.files(), "file")
+                                + (c.replaced() > 0 ? ", overwrite " + PageFormat.count(c.replaced()) : "")
+                                + removalSuffix(c))
                         .orElse("");
     }
 

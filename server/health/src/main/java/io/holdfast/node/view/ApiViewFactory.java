@@ -1,5 +1,6 @@
 package io.holdfast.node.view;
 
+import io.holdfast.agent.proto.v1.DryRunCounts;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.Progress;
 import io.holdfast.catalog.CatalogRow;
@@ -112,7 +113,23 @@ public final class ApiViewFactory {
                                 input(queries, job, p), queries.view(RestoreSpec.withoutGrant(p.output()))))
                         .toList(),
                 withLog ? tracked.lines() : List.of(),
-                job.state() == JobState.FAILED ? job.reason().word() : null);
+                job.state() == JobState.FAILED ? job.reason().word() : null,
+                dryRun(tracked.outcome()));
+    }
+
+    private static JobView.@Nullable DryRun dryRun(@Nullable Outcome outcome) {
+        if (outcome == null || !outcome.hasDryRun()) {
+            return null;
+        }
+        DryRunCounts counts = outcome.getDryRun();
+        return new JobView.DryRun(
+                outcome.getFilesTotal(),
+                counts.getBytes(),
+                counts.getReplaced(),
+                outcome.getFilesUnchanged(),
+                counts.getRemoved(),
+                counts.hasFreeBytes() ? counts.getFreeBytes() : -1,
+                counts.getCaution());
     }
 
     /** Resolves a job's input. A restore reads from a site that still keeps its piece. */

@@ -1,6 +1,7 @@
 package io.holdfast.node.jobs;
 
 import io.grpc.StatusRuntimeException;
+import io.holdfast.agent.proto.v1.DryRunCounts;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.Progress;
@@ -108,6 +109,13 @@ public final class AgentReportTruncator {
         Outcome.Builder truncated = outcome.toBuilder().clearSourceFiles().clearImported();
         if (outcome.getScreen().size() > MAX_SCREEN_BYTES) {
             truncated.clearScreen();
+        }
+        if (outcome.hasDryRun()) {
+            DryRunCounts.Builder counts = truncated.getDryRunBuilder();
+            counts.setBytes(clampCount(counts.getBytes()))
+                    .setReplaced(clampCount(counts.getReplaced()))
+                    .setRemoved(clampCount(counts.getRemoved()))
+                    .setCaution(truncate(counts.getCaution()));
         }
         // One count per source.
         outcome.getSourceFilesList().stream()

@@ -361,6 +361,7 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
                 safety,
                 List.of(new JobView.Pair(LOCATION, LOCATION)),
                 List.of(new JobView.LogLine("WARNING", "a/b", "vanished")),
+                null,
                 null);
     }
 

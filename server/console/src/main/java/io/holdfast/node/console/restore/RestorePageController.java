@@ -147,8 +147,7 @@ class RestorePageController {
             boolean confirmed =
                     request.field("confirm").strip().equals(request.nodeInfo().cluster());
             String jobPage = startJob(request, tried.confirmedPlan(confirmed), false, tried.next());
-            Long bytes =
-                    tried.dryRunCounts().map(RestoreJobPageModel.Counted::bytes).orElse(null);
+            Long bytes = tried.dryRunCounts().map(JobView.DryRun::bytes).orElse(null);
             return request.redirect(PageLinks.to(jobPage, "bytes", bytes));
         } catch (ApiException e) {
             return request.render("restore/review", jobPageModel(request, id, tried.next(), e));

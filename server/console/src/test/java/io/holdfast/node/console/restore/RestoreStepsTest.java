@@ -3,7 +3,6 @@ package io.holdfast.node.console.restore;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.holdfast.agent.files.RestorePreview;
 import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.FoundView;
 import io.holdfast.node.api.IdentifierView;
@@ -63,10 +62,6 @@ class RestoreStepsTest {
                 FakeNodeApi.JOB);
         IdentifierView output =
                 new IdentifierView(planned.pairs().getFirst().output().toString(), null, null, List.of());
-        String message = new RestorePreview.Result(1200, replaced, 0, 500, 0, null, "", 0).summary()
-                + ". "
-                + free
-                + " bytes are free there";
         JobView job = new JobView(
                 FakeNodeApi.JOB,
                 "restore",
@@ -78,7 +73,7 @@ class RestoreStepsTest {
                 "1.local",
                 FakeNodeApi.NOON,
                 null,
-                message,
+                "",
                 null,
                 null,
                 0,
@@ -89,7 +84,8 @@ class RestoreStepsTest {
                 null,
                 List.of(new JobView.Pair(output, output)),
                 List.of(),
-                null);
+                null,
+                new JobView.DryRun(1200 + replaced, 500, replaced, 0, 0, free, ""));
         return new RestoreJobPageModel(job, RestorePlan.of(job, HOME), FakeNodeApi.JOB, false, 0, null);
     }
 
