@@ -24,5 +24,10 @@ public enum SiteRole {
     /** Archives its divergent entries, and joins the new lineage. */
     RECONCILING,
     /** Votes and stores no backup; never active (profile P3). */
-    WITNESS
+    WITNESS;
+
+    /** Whether a site with backups is in its normal state, with no change of the active site under way. */
+    public boolean isSettled() {
+        return this == ACTIVE || this == STANDBY;
+    }
 }

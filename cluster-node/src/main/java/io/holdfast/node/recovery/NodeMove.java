@@ -4,6 +4,7 @@ import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.common.DurableFile;
 import io.holdfast.common.ErrorText;
 import io.holdfast.common.config.ConfigException;
+import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.api.SitesView;
 import io.holdfast.node.cli.spi.RecoveryReport;
 import io.holdfast.node.config.NodeConfig;
@@ -176,7 +177,7 @@ final class NodeMove {
             }
             NodeDescription leader = answers.getFirst();
             if (!leader.leader()
-                    || !leader.state().equals("ACTIVE")
+                    || !leader.hasRole(SiteRole.ACTIVE)
                     || leader.epoch()
                             .filter(e -> e.compareTo(role.epoch()) >= 0)
                             .isEmpty()) {
@@ -200,7 +201,7 @@ final class NodeMove {
             }
             setRaftAside();
             raisePromise(guard, leader.promise().orElseThrow());
-            new SiteRoleFile("FENCED", role.epoch(), role.lineage()).write(config.roleFile());
+            new SiteRoleFile(SiteRole.FENCED, role.epoch(), role.lineage()).write(config.roleFile());
             return active.materialize();
         }
     }
@@ -232,7 +233,7 @@ final class NodeMove {
         setRaftAside();
         PromotionEligibilityTracker.of(raftFolder).admit();
         raisePromise(guard, moved.epoch());
-        new SiteRoleFile("STANDBY", moved.epoch(), newest.lineage()).write(config.roleFile());
+        new SiteRoleFile(SiteRole.STANDBY, moved.epoch(), newest.lineage()).write(config.roleFile());
         PostRecoveryFailover.writeOrder(
                 config.data(), guard.max(), OPERATOR_NAME, "move of node " + config.node() + " to " + host);
         return moved;

@@ -6,6 +6,7 @@ import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.chunk.folder.StoreReader;
 import io.holdfast.common.BindAddressChooser;
 import io.holdfast.common.config.ConfigException;
+import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.CertificateApi;
 import io.holdfast.node.api.Counts;
@@ -328,7 +329,7 @@ final class NodeRecovery {
         } else if (store.isPresent()) {
             var _ = rebuildCatalog(config, state, VERIFY_TIMEOUT, CatalogRebuild.SKIP_RUNNING);
         }
-        writeRoleAndPromise(config, "FENCED", standsIn, highestPromise());
+        writeRoleAndPromise(config, SiteRole.FENCED, standsIn, highestPromise());
         report.addResult("It joins as a new member; what it lacks comes from the others once it runs.", Map.of());
         int unsure = (int) state.unprotectedPieces().stream()
                 .filter(job -> job.epoch().site() == site)
@@ -454,12 +455,12 @@ final class NodeRecovery {
         var _ = RaftStorageIncarnation.readOrCreate(raft, UUID::randomUUID);
         PromotionEligibilityTracker.of(raft).admit();
         PostRecoveryFailover.saveTail(config.data(), tail);
-        writeRoleAndPromise(config, "STANDBY", tail, promise);
+        writeRoleAndPromise(config, SiteRole.STANDBY, tail, promise);
     }
 
     // Shared steps
 
-    private static void writeRoleAndPromise(NodeConfig config, String role, LogTail tail, Epoch promise)
+    private static void writeRoleAndPromise(NodeConfig config, SiteRole role, LogTail tail, Epoch promise)
             throws IOException {
         Epoch epoch = tail.materialize().epoch();
         new SiteRoleFile(role, epoch, tail.lineage()).write(config.roleFile());

@@ -1,5 +1,6 @@
 package io.holdfast.node.recovery;
 
+import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.replication.site.NodeDescription;
 import io.holdfast.standard.Epoch;
@@ -71,8 +72,7 @@ record RecoveryPlan(Strategy strategy, Optional<NodeDescription> peer) {
                             .formatted(String.join(" --lost ", silent)));
         }
         if (plan.strategy == Strategy.FAIL_OVER
-                && !Set.of("STANDBY", "AWAIT_CONFIRM")
-                        .contains(plan.peer.orElseThrow().state())) {
+                && !plan.peer.orElseThrow().hasRole(SiteRole.STANDBY, SiteRole.AWAIT_CONFIRM)) {
             NodeDescription other = plan.peer.orElseThrow();
             throw refusal(
                     nodeId,
@@ -93,14 +93,14 @@ record RecoveryPlan(Strategy strategy, Optional<NodeDescription> peer) {
     private static RecoveryPlan choose(Mbr mbr, Site site, List<NodeDescription> answers) {
         Comparator<NodeDescription> newest = Comparator.<NodeDescription, Epoch>comparing(
                         d -> d.epoch().orElseThrow())
-                .thenComparing(d -> !d.state().equals("STANDBY"));
+                .thenComparing(d -> !d.hasRole(SiteRole.STANDBY));
         List<NodeDescription> knowing = answers.stream()
                 .filter(d -> d.site() != Site.WITNESS && d.epoch().isPresent())
                 .filter(d ->
                         mbr.node(d.node()).filter(NodeAddress::isStorageNode).isEmpty())
                 .toList();
         Optional<NodeDescription> leader = knowing.stream()
-                .filter(d -> d.leader() && d.state().equals("ACTIVE"))
+                .filter(d -> d.leader() && d.hasRole(SiteRole.ACTIVE))
                 .max(newest);
         if (leader.isPresent()) {
             return new RecoveryPlan(Strategy.JOIN, leader);
@@ -114,7 +114,7 @@ record RecoveryPlan(Strategy strategy, Optional<NodeDescription> peer) {
         }
         Optional<NodeDescription> waiting = answers.stream()
                 .filter(d -> d.site() == site
-                        && d.state().equals("STANDBY")
+                        && d.hasRole(SiteRole.STANDBY)
                         && d.epoch().isEmpty())
                 .filter(d -> d.promise()
                         .filter(p -> p.n() > MIN_EPOCH_LEAP && p.site() == site)

@@ -9,6 +9,7 @@ import io.holdfast.chunk.gc.GcState;
 import io.holdfast.chunk.gc.StoreVerifier;
 import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.common.config.ConfigException;
+import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeStoreBinding;
 import io.holdfast.node.health.HealthChecks.Fact;
@@ -101,13 +102,12 @@ final class ChunkStoreServer {
     /** Returns this node's view of its site, for its store's garbage collector (rule G4 in GC.md). */
     private GcService.Local localGcState(Epoch epoch, boolean rehearsing) {
         RaftClusterStateStore stateStore = core.stateStore;
-        String role = core.authority.role().name();
-        boolean settled = (role.equals("ACTIVE") || role.equals("STANDBY"))
-                && stateStore.state().epoch().equals(epoch);
+        SiteRole role = core.authority.role();
+        boolean settled = role.isSettled() && stateStore.state().epoch().equals(epoch);
         return new GcService.Local(
                 settled,
-                settled || !(role.equals("ACTIVE") || role.equals("STANDBY"))
-                        ? role
+                settled || !role.isSettled()
+                        ? role.name()
                         : role + " in epoch " + stateStore.state().epoch(),
                 rehearsing ? Set.of("a rehearsal") : Set.of());
     }
@@ -168,8 +168,7 @@ final class ChunkStoreServer {
         PiecePresenceCheck durable = durableAt(store, rpcClients, stateStore, site);
         return header -> durable.isDurable(header)
                 || StorageFailoverManager.isLost(stateStore.state(), header)
-                || RetentionService.acceptsRowWithoutPiece(
-                        stateStore.state(), header, site, authority.role().name());
+                || RetentionService.acceptsRowWithoutPiece(stateStore.state(), header, site, authority.role());
     }
 
     private static PiecePresenceCheck durableAt(

@@ -3,6 +3,7 @@ package io.holdfast.node.server;
 import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.modeswitch.FailoverProfile;
+import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.modeswitch.SiteStateMachineConfig;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.SiteRoleFile;
@@ -141,7 +142,7 @@ record NodeStartupFiles(NodeConfig config) {
             Optional<TlsMaterial> storageTls,
             RevocationList revocations,
             RaftClusterStateStore stateStore,
-            Supplier<String> role,
+            Supplier<SiteRole> role,
             InstantSource clock)
             throws IOException {
         List<TlsMaterial> others = new ArrayList<>(storageTls.stream().toList());

@@ -30,6 +30,7 @@ import io.holdfast.chunk.bucket.BucketSettings;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.chunk.proto.v2.Node;
 import io.holdfast.common.config.ConfigException;
+import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.alerts.SentAlertsFile;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.SiteRoleFile;
@@ -570,7 +571,7 @@ final class Targets {
         file("epoch-file", epoch, EpochGuard::open, IO);
 
         Path role = temp.resolve("role.json");
-        new SiteRoleFile("ACTIVE", new Epoch(3, Site.DR), ID).write(role);
+        new SiteRoleFile(SiteRole.ACTIVE, new Epoch(3, Site.DR), ID).write(role);
         file("role-file", role, SiteRoleFile::read, IO);
 
         FileCache.Key key = new FileCache.Key(ID, 1, Chunking.DEFAULT, "/data".getBytes(StandardCharsets.UTF_8));

@@ -1,10 +1,13 @@
 package io.holdfast.replication.site;
 
+import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.replication.ship.ShipReport;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /**
  * A node's description of itself. Times are in epoch microseconds.
@@ -43,4 +46,15 @@ public record NodeDescription(
         String version,
         ShipReport shipping,
         HostHealthReport machine,
-        long mbrRevision) {}
+        long mbrRevision) {
+    /** Empty if the node runs a newer release, whose role this one does not know. */
+    public Optional<SiteRole> role() {
+        return Stream.of(SiteRole.values())
+                .filter(role -> role.name().equals(state))
+                .findFirst();
+    }
+
+    public boolean hasRole(SiteRole... anyOf) {
+        return role().filter(List.of(anyOf)::contains).isPresent();
+    }
+}

@@ -2,6 +2,7 @@ package io.holdfast.node.service.enrolment;
 
 import io.grpc.StatusRuntimeException;
 import io.holdfast.common.Uuids;
+import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.CertificateApi;
 import io.holdfast.node.api.CertificateView;
@@ -76,7 +77,7 @@ public final class CertificateManager implements AutoCloseable {
     private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(5);
     private static final Duration EXPIRY_CACHE_TTL = Duration.ofMinutes(1);
     private static final int MAX_CONCURRENT_PUSHES = 16;
-    private static final Set<String> STABLE_ROLES = Set.of("ACTIVE", "STANDBY", "WITNESS");
+    private static final Set<SiteRole> STABLE_ROLES = Set.of(SiteRole.ACTIVE, SiteRole.STANDBY, SiteRole.WITNESS);
 
     private final NodeConfig config;
     private final TlsMaterial tls;
@@ -86,7 +87,7 @@ public final class CertificateManager implements AutoCloseable {
     private final RevocationList revocations;
     private final Supplier<ClusterState> clusterState;
     private final BiConsumer<StateCommand, UUID> submit;
-    private final Supplier<String> role;
+    private final Supplier<SiteRole> role;
     private final InstantSource clock;
     private final Map<UUID, AgentPoll> lastPollByClient = new ConcurrentHashMap<>();
     private List<VersionedResource> appliedRevocations = List.of();
@@ -146,7 +147,7 @@ public final class CertificateManager implements AutoCloseable {
             RevocationList revocations,
             Supplier<ClusterState> clusterState,
             BiConsumer<StateCommand, UUID> submit,
-            Supplier<String> role,
+            Supplier<SiteRole> role,
             InstantSource clock) {
         this.config = config;
         this.tls = tls;

@@ -1,5 +1,6 @@
 package io.holdfast.node.service.routing;
 
+import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.Glance;
@@ -139,12 +140,12 @@ public final class LeaderRouter {
 
         @Override
         public boolean expectsLeaderSoon() {
-            return !isForwarded() && siteDriver.role().equals("ACTIVE");
+            return !isForwarded() && siteDriver.role() == SiteRole.ACTIVE;
         }
 
         @Override
         public boolean isElected() {
-            return stateStore.isLeader() && siteDriver.role().equals("ACTIVE");
+            return stateStore.isLeader() && siteDriver.role() == SiteRole.ACTIVE;
         }
 
         @Override
@@ -154,7 +155,7 @@ public final class LeaderRouter {
     }
 
     private ApiException cannotServe() {
-        boolean active = siteDriver.role().equals("ACTIVE");
+        boolean active = siteDriver.role() == SiteRole.ACTIVE;
         String leaderNote = active ? ", and no leader is known" : "";
         return new ApiException(
                 active ? ApiException.Kind.UNAVAILABLE : ApiException.Kind.REFUSED,
@@ -164,7 +165,7 @@ public final class LeaderRouter {
                         : "Send it to a node of site "
                                 + siteDriver.epoch().site().word(),
                 siteDriver.epoch().toString(),
-                siteDriver.role(),
+                siteDriver.role().name(),
                 null);
     }
 
@@ -198,7 +199,7 @@ public final class LeaderRouter {
                     "Node " + nodeId + " has not received the cluster state yet",
                     "Ask another node, or try again; see: holdfast status",
                     siteDriver.epoch().toString(),
-                    siteDriver.role(),
+                    siteDriver.role().name(),
                     null);
         }
     }

@@ -106,7 +106,8 @@ public final class DrStatusService implements DisasterApi {
 
     private StandingView.Node nodeView(NodeAddress node, List<PeerMonitor.PeerStatus> peers) {
         if (node.id().equals(nodeId)) {
-            return new StandingView.Node(nodeId, node.rest().toString(), controller.role(), controller.isServing());
+            return new StandingView.Node(
+                    nodeId, node.rest().toString(), controller.role().name(), controller.isServing());
         }
         return new StandingView.Node(
                 node.id(),

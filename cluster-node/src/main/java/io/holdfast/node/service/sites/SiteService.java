@@ -168,7 +168,7 @@ public record SiteService(
                 .findFirst()
                 .orElseThrow(() -> ApiErrors.refusedIn(
                         siteDriver.epoch(),
-                        siteDriver.role(),
+                        siteDriver.role().name(),
                         "Refused a rehearsal: no node of the passive site %s with the roles %s answers"
                                 .formatted(passive.word(), SANDBOX_ROLES),
                         mbr.has(passive)

@@ -235,8 +235,7 @@ public final class HealthCollector {
         return peerMonitor.all().stream()
                 .filter(PeerMonitor.PeerStatus::reachable)
                 .flatMap(s -> s.description().stream())
-                .map(NodeDescription::state)
-                .anyMatch(SiteRole.ACTIVE.name()::equals);
+                .anyMatch(node -> node.hasRole(SiteRole.ACTIVE));
     }
 
     private static Fact bucketFact(

@@ -121,7 +121,7 @@ public record NodeMetrics(
                         "site",
                         site.word(),
                         "role",
-                        controller.role(),
+                        controller.role().name(),
                         "mode",
                         controller.epoch().site() == Site.DR ? "DR" : "NORMAL",
                         "epoch",

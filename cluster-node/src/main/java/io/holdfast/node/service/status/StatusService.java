@@ -2,6 +2,7 @@ package io.holdfast.node.service.status;
 
 import io.holdfast.catalog.CatalogStatus;
 import io.holdfast.common.SecurityAlarmLog;
+import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.HealthView;
 import io.holdfast.node.api.Level;
@@ -134,7 +135,7 @@ public final class StatusService {
         ClusterState state = stateStore.state();
         StateQueries queries = StateQueries.of(state);
         // Read the role first, so that a new role is never shown with the previous epoch.
-        String role = controller.role();
+        String role = controller.role().name();
         Epoch epoch = controller.epoch();
         Site active = epoch.site();
         Mbr currentMbr = mbr.get();
@@ -255,7 +256,7 @@ public final class StatusService {
                         n,
                         site,
                         true,
-                        controller.role(),
+                        controller.role().name(),
                         leader.filter(l -> l.id().equals(nodeId)).isPresent(),
                         controller.epoch().toString(),
                         stateStore.appliedIndex(),
@@ -484,7 +485,7 @@ public final class StatusService {
                 "UP",
                 nodeId,
                 site.word(),
-                controller.role(),
+                controller.role().name(),
                 controller.epoch().toString(),
                 writable,
                 checks,
@@ -512,12 +513,11 @@ public final class StatusService {
         if (state.epoch().site() == returned) {
             return "DONE";
         }
-        List<String> roles =
-                peerMonitor.answersAt(returned).map(NodeDescription::state).toList();
-        if (roles.isEmpty()) {
+        List<NodeDescription> nodes = peerMonitor.answersAt(returned).toList();
+        if (nodes.isEmpty()) {
             return "WAITING";
         }
-        if (!roles.stream().allMatch("STANDBY"::equals)) {
+        if (!nodes.stream().allMatch(node -> node.hasRole(SiteRole.STANDBY))) {
             return "RECONCILING";
         }
         return state.replicationStatus().mode() == ReplicationStatus.Mode.SYNC

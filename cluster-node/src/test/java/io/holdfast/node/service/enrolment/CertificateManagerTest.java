@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.holdfast.agent.config.AgentConfig;
 import io.holdfast.agent.config.ClientKeysFile;
 import io.holdfast.agent.service.AgentServer;
+import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.CertificateApi;
 import io.holdfast.node.api.CertificateView;
@@ -65,7 +66,7 @@ class CertificateManagerTest {
     private TlsMaterial operator;
     private RevocationList revocations;
     private CertificateManager certificates;
-    private volatile String role = "ACTIVE";
+    private volatile SiteRole role = SiteRole.ACTIVE;
 
     @BeforeEach
     void node() throws Exception {
@@ -212,13 +213,13 @@ class CertificateManagerTest {
         // agents.
         certificates.close();
         Files.delete(config.data().resolve("revocations"));
-        role = "FENCED";
+        role = SiteRole.FENCED;
         start();
         assertThat(revocations.isCurrent()).isFalse();
         certificates.start(new IdleBackoff(() -> 0, Timing.REAL));
         await(() -> revocations.revokedUntil("agent/" + CLIENT).isPresent());
         assertThat(revocations.isCurrent()).as("not settled yet").isFalse();
-        role = "STANDBY";
+        role = SiteRole.STANDBY;
         await(revocations::isCurrent);
     }
 

@@ -1,6 +1,7 @@
 package io.holdfast.node.config;
 
 import io.holdfast.common.DurableFile;
+import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Sha256;
@@ -12,6 +13,8 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The durable role of a node's site, {@code role.json}: one line of JSON and one line with its SHA-256. It holds the last known
@@ -23,23 +26,15 @@ import java.util.regex.Pattern;
  * sha256:9f86d0...
  * </pre>
  *
- * @param role {@code ACTIVE}, {@code STANDBY}, {@code FENCED}, {@code RECONCILING}, ...: the name of
- *     a state of mode-switch's SiteStateMachine
  * @param epoch the newest epoch when the role was saved
  * @param lineage the Raft group when the role was saved
  */
-public record SiteRoleFile(String role, Epoch epoch, UUID lineage) {
-    private static final Pattern JSON_LINE_PATTERN =
-            Pattern.compile("\\{\"role\":\"([A-Z_]{1,40})\",\"epoch\":\"([0-9]{1,17}\\.[a-z]{2,10})\","
-                    + "\"lineage\":\"([0-9a-f-]{36})\"}");
+public record SiteRoleFile(SiteRole role, Epoch epoch, UUID lineage) {
+    private static final Pattern JSON_LINE_PATTERN = Pattern.compile(
+            "\\{\"role\":\"(" + Stream.of(SiteRole.values()).map(SiteRole::name).collect(Collectors.joining("|"))
+                    + ")\",\"epoch\":\"([0-9]{1,17}\\.[a-z]{2,10})\"," + "\"lineage\":\"([0-9a-f-]{36})\"}");
     private static final String EXPECTED_FORMAT =
             "{\"role\":\"ACTIVE\",\"epoch\":\"1.local\",\"lineage\":\"UUID\"} and a line sha256:HEX";
-
-    public SiteRoleFile {
-        if (!role.matches("[A-Z_]{1,40}")) {
-            throw new FormatException("role", role, "capital letters, for example ACTIVE");
-        }
-    }
 
     /**
      * Reads a role file.
@@ -65,7 +60,8 @@ public record SiteRoleFile(String role, Epoch epoch, UUID lineage) {
         if (!line.matches()) {
             throw new FormatException("role file " + file, text, EXPECTED_FORMAT);
         }
-        return Optional.of(new SiteRoleFile(line.group(1), Epoch.parse(line.group(2)), UUID.fromString(line.group(3))));
+        return Optional.of(new SiteRoleFile(
+                SiteRole.valueOf(line.group(1)), Epoch.parse(line.group(2)), UUID.fromString(line.group(3))));
     }
 
     /** Writes the file atomically and durably. */

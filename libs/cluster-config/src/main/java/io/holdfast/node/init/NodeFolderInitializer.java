@@ -1,5 +1,6 @@
 package io.holdfast.node.init;
 
+import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.SiteRoleFile;
 import io.holdfast.standard.Mbr;
@@ -55,7 +56,7 @@ public record NodeFolderInitializer(Mbr mbr, KeyPair clusterKey, String id, int 
         }
         ClusterFolderLayout.writeNewFile(home.resolve("node.yml"), nodeYaml(site, node, seed.isPresent()));
         ClusterFolderLayout.createPrivateFolder(home.resolve("data"));
-        String role = seed.isPresent() ? "ACTIVE" : site == Site.WITNESS ? "WITNESS" : "STANDBY";
+        SiteRole role = seed.isPresent() ? SiteRole.ACTIVE : site == Site.WITNESS ? SiteRole.WITNESS : SiteRole.STANDBY;
         new SiteRoleFile(role, mbr.epoch(), mbr.lineage()).write(home.resolve("data/role.json"));
         return home.resolve("node.yml");
     }

@@ -1,5 +1,6 @@
 package io.holdfast.node.init;
 
+import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.SiteRoleFile;
 import io.holdfast.standard.Epoch;
@@ -69,8 +70,8 @@ public final class NodeReadmission {
                 archivedPaths.add(RaftFolderArchiver.setAside(raft, archiveName(raft)));
             }
         }
-        SiteRoleFile role = before.map(r -> new SiteRoleFile("FENCED", r.epoch(), r.lineage()))
-                .orElseGet(() -> new SiteRoleFile("FENCED", active, lineage));
+        SiteRoleFile role = before.map(r -> new SiteRoleFile(SiteRole.FENCED, r.epoch(), r.lineage()))
+                .orElseGet(() -> new SiteRoleFile(SiteRole.FENCED, active, lineage));
         setAside(promiseFile(config));
         Epoch highest = promise.compareTo(role.epoch()) >= 0 ? promise : role.epoch();
         role.write(config.roleFile());

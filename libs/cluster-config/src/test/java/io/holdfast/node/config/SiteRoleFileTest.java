@@ -3,6 +3,7 @@ package io.holdfast.node.config;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
 import java.nio.file.Files;
@@ -19,10 +20,10 @@ class SiteRoleFileTest {
     void isReadBackAndReplaced() throws Exception {
         Path file = temp.resolve("deep/role.json");
         assertThat(SiteRoleFile.read(file)).isEmpty();
-        SiteRoleFile one = new SiteRoleFile("ACTIVE", Epoch.parse("1.local"), new UUID(1, 2));
+        SiteRoleFile one = new SiteRoleFile(SiteRole.ACTIVE, Epoch.parse("1.local"), new UUID(1, 2));
         one.write(file);
         assertThat(SiteRoleFile.read(file)).contains(one);
-        SiteRoleFile two = new SiteRoleFile("FENCED", Epoch.parse("2.dr"), new UUID(1, 3));
+        SiteRoleFile two = new SiteRoleFile(SiteRole.FENCED, Epoch.parse("2.dr"), new UUID(1, 3));
         two.write(file);
         assertThat(SiteRoleFile.read(file)).contains(two);
         assertThat(Files.readString(file)).startsWith("{\"role\":\"FENCED\",\"epoch\":\"2.dr\",");
@@ -31,7 +32,7 @@ class SiteRoleFileTest {
     @Test
     void damageIsRefusedAtEveryLength() throws Exception {
         Path file = temp.resolve("role.json");
-        new SiteRoleFile("ACTIVE", Epoch.parse("1.local"), new UUID(1, 2)).write(file);
+        new SiteRoleFile(SiteRole.ACTIVE, Epoch.parse("1.local"), new UUID(1, 2)).write(file);
         String whole = Files.readString(file);
         for (int length = 0; length < whole.length(); length++) {
             Files.writeString(file, whole.substring(0, length));

@@ -7,6 +7,7 @@ import io.holdfast.modeswitch.AddressMap;
 import io.holdfast.modeswitch.AddressResolution;
 import io.holdfast.modeswitch.AddressResolver;
 import io.holdfast.modeswitch.EndpointSiteMap;
+import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.SiteRoleFile;
 import io.holdfast.standard.Epoch;
@@ -79,7 +80,9 @@ class ClusterFolderCreatorTest {
                 assertThat(config.seed().isPresent()).isEqualTo(site == Site.LOCAL);
                 assertThat(SiteRoleFile.read(config.roleFile()))
                         .contains(new SiteRoleFile(
-                                site == Site.LOCAL ? "ACTIVE" : "STANDBY", Epoch.parse("1.local"), mbr.lineage()));
+                                site == Site.LOCAL ? SiteRole.ACTIVE : SiteRole.STANDBY,
+                                Epoch.parse("1.local"),
+                                mbr.lineage()));
                 assertThat(MbrFormat.parse(
                                 Files.readString(config.mbr()),
                                 ClusterFolderLayout.readPublicKey(

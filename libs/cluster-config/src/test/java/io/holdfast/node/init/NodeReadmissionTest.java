@@ -2,6 +2,7 @@ package io.holdfast.node.init;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.SiteRoleFile;
 import io.holdfast.standard.Epoch;
@@ -51,7 +52,7 @@ class NodeReadmissionTest {
         config = NodeConfig.load(folder.resolve("nodes/d1/node.yml"));
         promise = config.data().resolve("promise");
         EpochGuard.create(promise, OWN);
-        new SiteRoleFile("ACTIVE", OWN, OWN_LINEAGE).write(config.roleFile());
+        new SiteRoleFile(SiteRole.ACTIVE, OWN, OWN_LINEAGE).write(config.roleFile());
         log = config.data().resolve("raft/lineages/current/log");
         Files.createDirectories(log.resolveSibling(""));
         Files.writeString(log, "entries");
@@ -73,7 +74,7 @@ class NodeReadmissionTest {
         Epoch sealed = Epoch.parse("5.dr");
         NodeReadmission.Done done = readmit(sealed);
         assertThat(EpochGuard.open(promise).max()).isEqualTo(sealed);
-        assertThat(SiteRoleFile.read(config.roleFile())).contains(new SiteRoleFile("FENCED", OWN, OWN_LINEAGE));
+        assertThat(SiteRoleFile.read(config.roleFile())).contains(new SiteRoleFile(SiteRole.FENCED, OWN, OWN_LINEAGE));
         assertThat(done.newMember()).isFalse();
         assertThat(log).hasContent("entries");
         assertThat(config.data().resolve("lost-77-promise")).hasContent("holdfast-ep");
@@ -92,7 +93,8 @@ class NodeReadmissionTest {
         Files.writeString(config.roleFile(), "{\"role\":");
         assertThat(NodeReadmission.findDamage(config)).get().asString().contains("role");
         NodeReadmission.Done done = readmit(ACTIVE);
-        assertThat(SiteRoleFile.read(config.roleFile())).contains(new SiteRoleFile("FENCED", ACTIVE, ACTIVE_LINEAGE));
+        assertThat(SiteRoleFile.read(config.roleFile()))
+                .contains(new SiteRoleFile(SiteRole.FENCED, ACTIVE, ACTIVE_LINEAGE));
         assertThat(done.newMember()).isTrue();
         assertThat(log).doesNotExist();
         assertThat(config.data().resolve("lost-77-raft/lineages/current/log")).hasContent("entries");

@@ -2,6 +2,7 @@ package io.holdfast.node.retention;
 
 import io.holdfast.agent.proto.v1.CollectorStatusReply;
 import io.holdfast.agent.proto.v1.GcStanding;
+import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.site.PeerMonitor;
 import io.holdfast.node.state.PoolQueries;
 import io.holdfast.node.state.StateQueries;
@@ -34,7 +35,7 @@ record GcPreconditions(Site site, PeerMonitor peerMonitor, StoreGcClients gcClie
     GcStanding standing(StateQueries queries, StoreGcClients.Store store) {
         ClusterState state = queries.state();
         boolean alone = abandonedSite(state).isPresent() || hasNoOtherSite(state);
-        String role = role(state, store);
+        Optional<String> unsettled = whyUnsettled(state, store);
         Set<String> pins = new TreeSet<>();
         if (state.pendingSwitchover().isPresent()) {
             pins.add("a switchover in progress");
@@ -50,8 +51,8 @@ record GcPreconditions(Site site, PeerMonitor peerMonitor, StoreGcClients gcClie
                 .forEach(r -> pins.add("the unsigned reconciliation report of site "
                         + r.epoch().site().word()));
         return GcStanding.newBuilder()
-                .setSettled(role.equals("ACTIVE") || role.equals("STANDBY"))
-                .setRole(role)
+                .setSettled(unsettled.isEmpty())
+                .setRole(unsettled.orElse((store.site() == site ? SiteRole.ACTIVE : SiteRole.STANDBY).name()))
                 .setOutOfSyncMillis(alone ? 0 : outOfSyncMillis(state))
                 .setForced(state.forcedFailoverMicros() != 0
                         && abandonedSite(state).isEmpty())
@@ -84,27 +85,27 @@ record GcPreconditions(Site site, PeerMonitor peerMonitor, StoreGcClients gcClie
         return state.mbr().filter(m -> !m.nodes(site.peer()).isEmpty()).isEmpty();
     }
 
-    /** Returns the role of a store's site in this epoch, or the reason why it has no stable role. */
-    private String role(ClusterState state, StoreGcClients.Store store) {
+    /** Returns what a store's site is instead, unless it is active or a standby in this epoch. */
+    private Optional<String> whyUnsettled(ClusterState state, StoreGcClients.Store store) {
         if (store.site() == site) {
-            return state.pendingSwitchover().isPresent() ? "DRAINING" : "ACTIVE";
+            return state.pendingSwitchover().map(_ -> SiteRole.DRAINING.name());
         }
         List<PeerMonitor.PeerStatus> nodes = peerMonitor.membersAt(store.site()).stream()
                 .filter(PeerMonitor.PeerStatus::reachable)
                 .toList();
         if (nodes.isEmpty()) {
-            return "SILENT";
+            return Optional.of("SILENT");
         }
         for (PeerMonitor.PeerStatus node : nodes) {
-            String role = node.description().map(NodeDescription::state).orElse("UNKNOWN");
-            if (!role.equals("STANDBY")) {
-                return role;
+            NodeDescription seen = node.description().orElse(null);
+            if (seen == null || !seen.hasRole(SiteRole.STANDBY)) {
+                return Optional.of(seen == null ? "UNKNOWN" : seen.state());
             }
-            if (!node.description().flatMap(NodeDescription::epoch).equals(Optional.of(state.epoch()))) {
-                return "STANDBY, and behind the last failover";
+            if (!seen.epoch().equals(Optional.of(state.epoch()))) {
+                return Optional.of("STANDBY, and behind the last failover");
             }
         }
-        return "STANDBY";
+        return Optional.empty();
     }
 
     /** Returns the recorded time out of sync, or the time since the last contact if that is longer. */

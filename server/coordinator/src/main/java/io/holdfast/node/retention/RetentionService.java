@@ -5,6 +5,7 @@ import io.holdfast.catalog.CatalogPiece;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.gc.SiteRetentionPlan;
+import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.EndingView;
 import io.holdfast.node.api.ExpiryView;
@@ -101,10 +102,10 @@ public final class RetentionService {
     }
 
     /** Whether a site's catalog may accept a row without its piece, because the piece has expired. */
-    public static boolean acceptsRowWithoutPiece(ClusterState state, ChunkId header, Site site, String role) {
-        return role.equals("STANDBY") && isExpired(state, header, site)
+    public static boolean acceptsRowWithoutPiece(ClusterState state, ChunkId header, Site site, SiteRole role) {
+        return role == SiteRole.STANDBY && isExpired(state, header, site)
                 // A piece that only the passive site has: its tombstone is written here.
-                || role.equals("ACTIVE")
+                || role == SiteRole.ACTIVE
                         && state.expiries().stream()
                                 .anyMatch(e -> e.header().equals(header) && e.isExpiredEverywhere() && !e.isUnlisted());
     }

@@ -11,7 +11,6 @@ import io.holdfast.standard.Epoch;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -20,7 +19,6 @@ import org.slf4j.LoggerFactory;
 final class PeerPoller implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerPoller.class);
     private static final long MAX_IDLE_INTERVAL_MILLIS = 4_000;
-    private static final Set<String> STABLE_ROLES = Set.of("ACTIVE", "STANDBY");
 
     private final AtomicLong lastTickNanos = new AtomicLong(System.nanoTime());
 
@@ -107,7 +105,7 @@ final class PeerPoller implements Runnable {
     private boolean isClusterIdle(List<PeerMonitor.PeerStatus> peers) {
         ClusterState state = stateStore.state();
         return !driver.state().config().profile().hasWitness()
-                && STABLE_ROLES.contains(driver.role())
+                && driver.role().isSettled()
                 && state.isSeeded()
                 && state.epoch().equals(driver.epoch())
                 && (state.hasOneSite()
@@ -121,7 +119,7 @@ final class PeerPoller implements Runnable {
     }
 
     private boolean isInSync(NodeDescription peer) {
-        return STABLE_ROLES.contains(peer.state())
+        return peer.role().filter(SiteRole::isSettled).isPresent()
                 && peer.promise().equals(Optional.of(driver.epoch()))
                 && peer.appliedIndex() == stateStore.appliedIndex();
     }
@@ -135,14 +133,9 @@ final class PeerPoller implements Runnable {
     }
 
     private void postPeerReport(NodeDescription peer, long round) {
-        SiteRole role;
-        try {
-            role = SiteRole.valueOf(peer.state());
-        } catch (IllegalArgumentException e) {
-            return;
-        }
+        SiteRole role = peer.role().orElse(null);
         Epoch promise = peer.promise().orElse(null);
-        if (promise == null || !peer.admitted()) {
+        if (role == null || promise == null || !peer.admitted()) {
             return;
         }
         Epoch epoch = peer.epoch().orElse(promise);

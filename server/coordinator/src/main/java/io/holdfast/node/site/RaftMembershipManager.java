@@ -1,5 +1,6 @@
 package io.holdfast.node.site;
 
+import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.modeswitch.VoterLayout;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.replication.raft.RaftGroupSpec;
@@ -110,11 +111,8 @@ public record RaftMembershipManager(
 
     private boolean isReady(NodeDescription description, Epoch epoch) {
         boolean ours = description.site() == site;
-        boolean stable = switch (description.state()) {
-            case "STANDBY", "WITNESS" -> true;
-            case "ACTIVE", "AWAIT_CONFIRM" -> ours;
-            default -> false;
-        };
+        boolean stable = description.hasRole(SiteRole.STANDBY, SiteRole.WITNESS)
+                || (ours && description.hasRole(SiteRole.ACTIVE, SiteRole.AWAIT_CONFIRM));
         return stable
                 && description.admitted()
                 && description.promise().filter(p -> p.compareTo(epoch) <= 0).isPresent();

@@ -46,7 +46,7 @@ public final class SiteDependencies {
         /** Whether a site was seen active, with a leader, in an epoch. */
         default boolean isServing(Site site, Epoch epoch) {
             return answersAt(site)
-                    .anyMatch(node -> node.state().equals(SiteRole.ACTIVE.name())
+                    .anyMatch(node -> node.hasRole(SiteRole.ACTIVE)
                             && node.leader()
                             && node.epoch().equals(Optional.of(epoch)));
         }

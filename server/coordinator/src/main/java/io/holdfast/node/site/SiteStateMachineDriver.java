@@ -153,9 +153,9 @@ public final class SiteStateMachineDriver implements AutoCloseable {
      */
     void start(SiteRoleFile durable, Runnable afterPoll) {
         SiteRole role = switch (durable.role()) {
-            case "ACTIVE", "DRAINING" -> SiteRole.ACTIVE;
-            case "FENCED", "RECONCILING" -> SiteRole.FENCED;
-            case "SEALING" -> SiteRole.SEALING;
+            case ACTIVE, DRAINING -> SiteRole.ACTIVE;
+            case FENCED, RECONCILING -> SiteRole.FENCED;
+            case SEALING -> SiteRole.SEALING;
             default -> SiteRole.STANDBY;
         };
         Epoch lineage = lineageEpoch(durable.lineage(), durable.epoch());
@@ -173,8 +173,8 @@ public final class SiteStateMachineDriver implements AutoCloseable {
 
     // Current state
 
-    public String role() {
-        return state.role().name();
+    public SiteRole role() {
+        return state.role();
     }
 
     /** This node's idle backoff, which applies only while both sites are in their normal state. */
@@ -248,7 +248,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
         return peerReports
                 .answersAt(newest.site())
                 .filter(d -> d.leader() && d.promise().equals(Optional.of(newest)))
-                .filter(d -> d.state().equals("ACTIVE") || d.state().equals("DRAINING"))
+                .filter(d -> d.hasRole(SiteRole.ACTIVE, SiteRole.DRAINING))
                 .map(NodeDescription::node)
                 .findFirst();
     }
@@ -403,7 +403,7 @@ public final class SiteStateMachineDriver implements AutoCloseable {
                 post(new SiteEvent.PromiseDurable(config.self(), epoch));
             }
             case SiteEffect.PersistRole(SiteRole role, Epoch epoch, Epoch lineage) ->
-                new SiteRoleFile(role.name(), epoch, lineageOf(lineage)).write(roleFile);
+                new SiteRoleFile(role, epoch, lineageOf(lineage)).write(roleFile);
             case SiteEffect.CloseAckGate(Epoch epoch) -> ackSender.closeGateBelow(epoch);
             case SiteEffect.AskConfirmation _, SiteEffect.SendReport _ -> {
                 // Nothing to do: the peer poller's Describe calls cover both.

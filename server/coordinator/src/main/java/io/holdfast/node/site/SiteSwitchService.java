@@ -114,9 +114,7 @@ public final class SiteSwitchService {
                 List<SiteEvent.Sight> sights = peerReports
                         .answersAt(site.peer())
                         .map(d -> new SiteEvent.Sight(
-                                d.node(),
-                                SiteRole.valueOf(d.state()),
-                                d.promise().orElse(command.fromEpoch)))
+                                d.node(), d.role().orElseThrow(), d.promise().orElse(command.fromEpoch)))
                         .toList();
                 driver.post(new SiteEvent.OperatorFailover(request.force(), sights));
             }
@@ -223,7 +221,7 @@ public final class SiteSwitchService {
 
     private boolean isStandby(NodeDescription peer) {
         return peer.epoch()
-                .map(in -> new SiteEvent.Sight(peer.node(), SiteRole.valueOf(peer.state()), in))
+                .flatMap(in -> peer.role().map(role -> new SiteEvent.Sight(peer.node(), role, in)))
                 .filter(sight -> sight.isStandbyIn(driver.state().epoch()))
                 .isPresent();
     }
@@ -233,7 +231,7 @@ public final class SiteSwitchService {
         if (target == site) {
             throw commands.refusal("site " + site.word() + " is active already");
         }
-        ReturnedSiteViews.requireReportsSigned(stateStore.state(), driver.role());
+        ReturnedSiteViews.requireReportsSigned(stateStore.state(), driver.role().name());
         StateQueries before = stateStore.queries();
         List<String> suspendedBefore = ApiViewFactory.suspendedClients(before, site).stream()
                 .map(s -> s.name())

@@ -142,7 +142,7 @@ public final class FakeSite
     }
 
     FakeSite start(SiteRole durable, Epoch epoch) {
-        operations.start(new SiteRoleFile(durable.name(), epoch, lineage));
+        operations.start(new SiteRoleFile(durable, epoch, lineage));
         return this;
     }
 

@@ -143,7 +143,7 @@ class SiteControllerWitnessTest {
         assertThat(dr.did).containsSubsequence("promise 2.dr", "allow 2.dr", "replication ASYNC");
         assertThat(dr.did).noneMatch(d -> d.startsWith("open") || d.startsWith("close"));
         assertThat(SiteRoleFile.read(dr.roleFile))
-                .contains(new SiteRoleFile("ACTIVE", TAKEN, dr.controller.lineageOf(FIRST)));
+                .contains(new SiteRoleFile(SiteRole.ACTIVE, TAKEN, dr.controller.lineageOf(FIRST)));
         FakeSite.eventually(
                 "the lead is kept, at the third attempt",
                 () -> dr.did.stream().filter("prefer dr"::equals).count() == 3);
@@ -198,7 +198,7 @@ class SiteControllerWitnessTest {
     void theLineageOfADurableRoleIsFoundAgain() throws Exception {
         FakeSite local = new FakeSite(temp, FakeSite.small(Site.LOCAL), TAKEN);
         site = local;
-        local.operations.start(new SiteRoleFile("STANDBY", TAKEN, local.controller.lineageOf(FIRST)));
+        local.operations.start(new SiteRoleFile(SiteRole.STANDBY, TAKEN, local.controller.lineageOf(FIRST)));
         local.awaitRole(SiteRole.STANDBY);
         assertThat(local.controller.state().lineage()).isEqualTo(FIRST);
         assertThat(local.lineage()).isEqualTo(local.controller.lineageOf(FIRST));

@@ -94,7 +94,7 @@ class SiteStateMachineDriverTest {
                         "allow 2.dr",
                         "replication ASYNC");
         assertThat(SiteRoleFile.read(dr.roleFile))
-                .contains(new SiteRoleFile("ACTIVE", TAKEN, dr.controller.lineageOf(TAKEN)));
+                .contains(new SiteRoleFile(SiteRole.ACTIVE, TAKEN, dr.controller.lineageOf(TAKEN)));
         assertThat(dr.controller.isServing()).isTrue();
     }
 
@@ -484,7 +484,7 @@ class SiteStateMachineDriverTest {
         local.awaitRole(SiteRole.STANDBY);
         assertThat(local.did).contains("reconcile 2.dr");
         assertThat(local.controller.activeLeader()).contains("d1");
-        SiteRoleFile rests = new SiteRoleFile("STANDBY", TAKEN, local.controller.lineageOf(TAKEN));
+        SiteRoleFile rests = new SiteRoleFile(SiteRole.STANDBY, TAKEN, local.controller.lineageOf(TAKEN));
         FakeSite.eventually("the durable role is STANDBY", () -> {
             try {
                 return SiteRoleFile.read(local.roleFile).equals(Optional.of(rests));

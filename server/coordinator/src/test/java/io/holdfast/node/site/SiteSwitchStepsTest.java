@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.modeswitch.EpochChangeKind;
+import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.config.SiteRoleFile;
 import io.holdfast.node.rest.TestPki;
 import io.holdfast.node.state.Polling;
@@ -195,7 +196,7 @@ class SiteSwitchStepsTest {
         seed(NEXT, left.materialize(), left.fork(SECOND, NEXT, EpochChangeKind.FORCED, "failover: fire", "ada", 0));
         actions.closeLineages(TestCluster.LOCAL_LINEAGE);
         Epoch third = new Epoch(3, Site.LOCAL);
-        new SiteRoleFile("STANDBY", third, TestCluster.LOCAL_LINEAGE).write(temp.resolve("role.json"));
+        new SiteRoleFile(SiteRole.STANDBY, third, TestCluster.LOCAL_LINEAGE).write(temp.resolve("role.json"));
         actions.prepareReopen(TestCluster.LOCAL_LINEAGE);
         raft.joinLineage(new RaftGroupSpec(TestCluster.LOCAL_LINEAGE, List.of(raft.localMember(true, 1))));
         LogTail back = actions.newestTail();

@@ -16,6 +16,7 @@ import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.chunk.gc.GcState;
 import io.holdfast.chunk.gc.StoreVerifier;
 import io.holdfast.common.SecurityAlarmSink;
+import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.rest.TestPki;
 import io.holdfast.node.retention.RetentionService;
@@ -186,7 +187,10 @@ public final class RealSites implements AutoCloseable {
         CatalogDatabase catalog = own(CatalogDatabase.open(CatalogDatabaseConfig.embedded(home.resolve("catalog"))));
         PiecePresenceCheck gate = header -> store.holds(header)
                 || RetentionService.acceptsRowWithoutPiece(
-                        log.state(), header, site, log.state().epoch().site() == site ? "ACTIVE" : "STANDBY");
+                        log.state(),
+                        header,
+                        site,
+                        log.state().epoch().site() == site ? SiteRole.ACTIVE : SiteRole.STANDBY);
         GrpcServerHost rows = own(GrpcServerHost.builder(PKI.of(PeerIdentity.NODE_ROLE, node))
                 .listen(new InetSocketAddress(host, 0))
                 .service(new CatalogService(catalog, TestCluster.CLUSTER, guard, gate, UNHEARD))

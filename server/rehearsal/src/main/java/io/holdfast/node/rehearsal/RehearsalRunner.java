@@ -151,7 +151,10 @@ public final class RehearsalRunner implements AutoCloseable {
 
     private ApiException refusal(String why, String hint) {
         return ApiErrors.refusedIn(
-                guard.max(), siteDriver.role(), "Refused a rehearsal at node " + config.node() + ": " + why, hint);
+                guard.max(),
+                siteDriver.role().name(),
+                "Refused a rehearsal at node " + config.node() + ": " + why,
+                hint);
     }
 
     private TlsMaterial identity() {
@@ -251,7 +254,7 @@ public final class RehearsalRunner implements AutoCloseable {
         } catch (IOException e) {
             print.put("lineages", "unreadable");
         }
-        print.put("role", siteDriver.role());
+        print.put("role", siteDriver.role().name());
         print.put("epoch", guard.max().toString());
         return print;
     }

@@ -132,7 +132,7 @@ final class SandboxFailover {
                 events.add(new SiteEvent.PromiseDurable(sandbox.node(), epoch));
             }
             case SiteEffect.PersistRole durable ->
-                new SiteRoleFile(durable.role().name(), durable.epoch(), lineage)
+                new SiteRoleFile(durable.role(), durable.epoch(), lineage)
                         .write(sandbox.folder().resolve("role.json"));
             case SiteEffect.ReadTails(Epoch epoch, Set<String> members) -> {
                 stepListener.accept("read tails", sandbox.tail().toString());
