@@ -60,7 +60,7 @@
     <!-- Micronaut 5 waits for a Data JDBC that resolves, and brings Jackson 3. -->
     <micronaut.core.version>4.10.31</micronaut.core.version>
     <micronaut.data.version>4.14.4</micronaut.data.version>
-    <micronaut.openapi.version>6.20.0</micronaut.openapi.version>
+    <therapi.version>0.16.0</therapi.version>
     <jte.version>3.2.5</jte.version>
     <ratis.version>3.3.1</ratis.version>
     <ratis.thirdparty.version>1.1.2</ratis.thirdparty.version>
@@ -277,7 +277,7 @@
       <dependency><groupId>org.cryptomator</groupId><artifactId>jfuse-linux-aarch64</artifactId><version>${jfuse.version}</version></dependency>
       <dependency><groupId>gg.jte</groupId><artifactId>jte</artifactId><version>${jte.version}</version></dependency>
       <dependency><groupId>gg.jte</groupId><artifactId>jte-runtime</artifactId><version>${jte.version}</version></dependency>
-      <dependency><groupId>io.swagger.core.v3</groupId><artifactId>swagger-annotations</artifactId><version>2.2.56</version></dependency>
+      <dependency><groupId>com.github.therapi</groupId><artifactId>therapi-runtime-javadoc</artifactId><version>${therapi.version}</version></dependency>
       <dependency><groupId>jakarta.inject</groupId><artifactId>jakarta.inject-api</artifactId><version>2.0.1</version></dependency>
       <dependency><groupId>jakarta.mail</groupId><artifactId>jakarta.mail-api</artifactId><version>2.1.5</version></dependency>
       <dependency><groupId>javax.cache</groupId><artifactId>cache-api</artifactId><version>1.1.1</version></dependency>

@@ -8,7 +8,7 @@
     <relativePath>../../pom.xml</relativePath>
   </parent>
   <artifactId>rest-api</artifactId>
-  <description>The REST API: HTTPS server, controllers, OpenAPI document</description>
+  <description>The REST API: HTTPS server, binding of routes, OpenAPI document</description>
 
   <dependencies>
     <dependency><groupId>io.holdfast</groupId><artifactId>cluster-config</artifactId></dependency>
@@ -19,6 +19,7 @@
     <dependency><groupId>io.holdfast</groupId><artifactId>web-kit</artifactId></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-annotations</artifactId></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
+    <dependency><groupId>com.github.therapi</groupId><artifactId>therapi-runtime-javadoc</artifactId></dependency>
     <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-context</artifactId></dependency>
     <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-core</artifactId></dependency>
     <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-http</artifactId></dependency>
@@ -26,6 +27,7 @@
     <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-http-server</artifactId></dependency>
     <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-http-server-netty</artifactId></dependency>
     <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-inject</artifactId></dependency>
+    <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-json-core</artifactId></dependency>
     <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-router</artifactId></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-buffer</artifactId></dependency>
     <dependency><groupId>io.netty</groupId><artifactId>netty-codec-base</artifactId></dependency>
@@ -35,7 +37,6 @@
     <dependency><groupId>io.netty</groupId><artifactId>netty-transport</artifactId></dependency>
     <dependency><groupId>io.prometheus</groupId><artifactId>prometheus-metrics-exposition-textformats</artifactId></dependency>
     <dependency><groupId>io.prometheus</groupId><artifactId>prometheus-metrics-model</artifactId></dependency>
-    <dependency><groupId>io.swagger.core.v3</groupId><artifactId>swagger-annotations</artifactId></dependency>
     <dependency><groupId>jakarta.inject</groupId><artifactId>jakarta.inject-api</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>org.yaml</groupId><artifactId>snakeyaml</artifactId></dependency>
@@ -50,16 +51,8 @@
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-compiler-plugin</artifactId>
         <configuration>
-          <!-- openapi.yml describes each field by its Javadoc, which only the sources of node-api have. -->
-          <compilerArgs combine.children="append">
-            <arg>-sourcepath</arg>
-            <arg>${holdfast.sources}/node-api/src/main/java</arg>
-            <arg>-Xprefer:source</arg>
-            <arg>-implicit:none</arg>
-          </compilerArgs>
           <annotationProcessorPaths combine.children="append">
             <path><groupId>io.micronaut</groupId><artifactId>micronaut-inject-java</artifactId><version>${micronaut.core.version}</version></path>
-            <path><groupId>io.micronaut.openapi</groupId><artifactId>micronaut-openapi</artifactId><version>${micronaut.openapi.version}</version></path>
           </annotationProcessorPaths>
         </configuration>
       </plugin>

@@ -29,10 +29,10 @@ class CompatibilityTest {
     }
 
     /** Returns the REST {@code routes} of this build, and the {@code types} that they name. */
-    private static JsonNode describeApi() throws IOException, ReflectiveOperationException {
+    private static JsonNode describeApi() {
         Schemas schemas = new Schemas();
         ObjectNode api = Schemas.JSON.createObjectNode();
-        api.set("routes", RestRoutes.describe(CHECKOUT, schemas));
+        api.set("routes", RestRoutes.describe(schemas));
         api.set("types", schemas.types());
         return api;
     }

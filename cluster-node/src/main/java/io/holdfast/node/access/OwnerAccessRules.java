@@ -105,7 +105,7 @@ final class OwnerAccessRules {
             case "startRestore" -> restore(argument(call, Requests.Restore.class));
             case "undoables" -> undoables(Objects.toString(call.argument(), ""));
             case "startUndo" -> undo(argument(call, UndoApi.UndoStart.class));
-            default -> throw refusal("ask for " + call.route().replaceAll("\\?.*", ""));
+            default -> throw refusal("ask for " + call.route());
         };
     }
 

@@ -138,10 +138,9 @@ final class ApiWiring {
         apis.add(new JobSearch(stateStore::state, api, jobs.progressTracker, jobs.protectionRecorder, clock));
         apis.add(jobs.methodPush);
         apis.add(new DiagnosticsService(config, recentLog, clock));
+        apis.add(new MonitoringService(router, status, services.metrics, services.alerts));
 
-        var monitoring = new MonitoringService(router, status, services.metrics, services.alerts);
-        apis.add(monitoring);
-        whole = CallPolicies.routed(monitoring.addTo(Apis.of(apis.toArray())), router);
+        whole = CallPolicies.routed(Apis.of(apis.toArray()), router);
         wholeApi.bind(whole);
     }
 

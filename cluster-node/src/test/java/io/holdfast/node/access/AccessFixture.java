@@ -137,7 +137,7 @@ final class AccessFixture implements ApprovalClusterAccess {
             case "startGroupRestore" -> write(List.of());
             default -> call.on(fake);
         };
-        if (!call.route().startsWith("GET")) {
+        if (!call.route().isRead()) {
             reached.add(call.name() + " by " + Caller.current().orElseThrow().id());
         }
         ResourceEditDeriver.of(call, state()).ifPresent(changes -> {

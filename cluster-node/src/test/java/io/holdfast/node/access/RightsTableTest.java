@@ -110,8 +110,7 @@ class RightsTableTest {
     private String row(Apis.Call call, String variant) {
         return Arrays.stream(Rights.Role.values())
                 .map(role -> cell(call, role.word()))
-                .collect(
-                        Collectors.joining(" | ", "| " + call.route().replaceAll("\\?.*", "") + variant + " | ", " |"));
+                .collect(Collectors.joining(" | ", "| " + call.route() + variant + " | ", " |"));
     }
 
     private String cell(Apis.Call call, String role) {

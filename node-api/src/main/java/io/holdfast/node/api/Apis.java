@@ -22,9 +22,8 @@ public final class Apis {
             return method.getName();
         }
 
-        /** Its {@link Route}: {@code POST /backups}. */
-        public String route() {
-            return method.getAnnotation(Route.class).value();
+        public RestRoute route() {
+            return RestRoute.of(method);
         }
 
         /** Invokes this call on an implementation, propagating its exceptions. */

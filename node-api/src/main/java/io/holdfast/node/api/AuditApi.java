@@ -6,19 +6,23 @@ import org.jspecify.annotations.Nullable;
 /** The part of {@link NodeApi} for the audit log. Each node serves its own copy, even without a leader. */
 public interface AuditApi {
     /** Lists audit log entries, newest first. One call scans at most 10,000 and returns where to continue. */
-    @Route("GET /audit?who&text&result&since&before&limit")
+    @Route("GET /audit?who&text&result&since&before&limit=50")
+    @AllowNodes("checks whether another node's version has an audit log")
     AuditPage audit(AuditFilter filter);
 
     /** The lines of one part of the log, as they are hashed. UNAVAILABLE when this node has no verified copy of it. */
     @Route("GET /audit/parts/{part}")
+    @AllowNodes("fetches the entries missing from its own copy")
     List<String> auditPart(long part);
 
     /** Has every node verify its whole copy against the cluster state. Damage is repaired afterwards. */
     @Route(value = "GET /audit/proofs", patience = Route.Patience.MOVE)
+    @AllowNodes("collects the other nodes' results for an operator")
     List<AuditProof> verifyAudit();
 
     /** For nodes only, served by the leader: appends the calling node's events, each once. Returns the log's size. */
     @Route("POST /audit/deeds")
+    @AllowNodes("sends its queued audit events to the leader")
     AuditSize enterDeeds(NotedDeeds deeds);
 
     /**

@@ -7,19 +7,25 @@ import org.jspecify.annotations.Nullable;
 /** The part of {@link NodeApi} that compares and downloads backups. Their client's agent decrypts them. */
 public interface BrowseApi {
     /** Lists what differs between two backups of one client. */
-    @Route(value = "GET /pieces/{piece}/changes?since&path&skip", patience = Route.Patience.LONG)
+    @Route(value = "GET /pieces/{id}/changes?since&path=&skip=0", idOf = "backup", patience = Route.Patience.LONG)
+    @AllowNodes("forwards reads to the leader")
+    @AllowOwners
     ChangeList changes(Comparison request);
 
     /** Whether an administrator has turned downloads on for a backup's client. */
-    @Route("GET /pieces/{id}/downloadable")
+    @Route(value = "GET /pieces/{id}/downloadable", idOf = "backup")
+    @AllowOwners
     Downloadable downloadable(UUID id);
 
     /** Begins the download of a file, or of a folder as zip. The request must be signed: it is the agent's permit. */
     @Route("POST /downloads")
+    @AllowOwners
     Download startDownload(DownloadRequest request);
 
     /** Returns the next bytes of a download. One that is not read for two minutes ends. */
-    @Route(value = "GET /downloads/{download}?offset", patience = Route.Patience.LONG)
+    @Route(value = "GET /downloads/{id}?offset=0", idOf = "download", patience = Route.Patience.LONG)
+    @AllowNodes("relays a download that it started for a user, which is how it knows the id")
+    @AllowOwners
     Block readDownload(BlockRequest request);
 
     /**

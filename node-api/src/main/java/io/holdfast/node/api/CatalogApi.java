@@ -6,7 +6,9 @@ import org.jspecify.annotations.Nullable;
 /** The part of {@link NodeApi} for queries across all catalogs. */
 public interface CatalogApi {
     /** Lists the backups in all catalogs, newest first, and the unreachable catalogs. Fails only if none responds at either site. */
-    @Route("GET /catalogs/pieces?client&limit&until")
+    @Route("GET /catalogs/pieces?client&limit=100&until")
+    @AllowNodes("forwards reads to the leader")
+    @AllowOwners
     PieceList listPieces(Requests.PieceFilter filter);
 
     /**

@@ -1,5 +1,7 @@
 package io.holdfast.node.api;
 
+import com.fasterxml.jackson.annotation.JsonSetter;
+import com.fasterxml.jackson.annotation.Nulls;
 import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -8,6 +10,7 @@ import org.jspecify.annotations.Nullable;
 public interface CertificateApi {
     /** The certificates of nodes, issuers and operators, and of the agents that nodes have seen. */
     @Route("GET /certificates")
+    @AllowNodes("collects the certificates that other nodes have issued")
     List<CertificateView> certificates();
 
     /**
@@ -59,5 +62,7 @@ public interface CertificateApi {
      * @param reason why, for display
      */
     record Revoke(
-            String signed, @Nullable String who, @Nullable String reason) {}
+            String signed,
+            @FromCertificate @Nullable String who,
+            @JsonSetter(nulls = Nulls.AS_EMPTY) @Nullable String reason) {}
 }

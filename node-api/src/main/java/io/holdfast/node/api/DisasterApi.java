@@ -7,6 +7,7 @@ package io.holdfast.node.api;
 public interface DisasterApi {
     /** Returns the active site and the status of the other one. Names no client. */
     @Route(value = "GET /sites/standing", patience = Route.Patience.QUICK)
+    @AllowOwners
     StandingView standing();
 
     /** Returns the expected effect of a failover. The cost grows with the number of clients. */

@@ -13,7 +13,7 @@ public interface FeedApi {
     Roster roster();
 
     /** Returns the next jobs. A job may be repeated, possibly with a newer outcome. */
-    @Route("GET /portal/feed/runs?cursor&system")
+    @Route("GET /portal/feed/runs?cursor=&system")
     Page runs(Ask ask);
 
     /** The outcome of a job. A later constant may supersede an earlier one. */

@@ -8,7 +8,11 @@ public interface FindApi {
      * Searches through the agents of the clients that the caller may restore, since servers cannot read file names. Each agent sees
      * the pattern, so only one owner's are asked by default. The others, and unreachable agents, are reported in the result.
      */
-    @Route(value = "GET /files?pattern&exact&client&at&limit&scope&owner&allOwners", patience = Route.Patience.LONG)
+    @Route(
+            value = "GET /files?pattern=&exact=false&client&at&limit=50&scope&owner&allOwners=false",
+            patience = Route.Patience.LONG)
+    @AllowNodes("forwards reads to the leader")
+    @AllowOwners
     FoundView find(Search search);
 
     /**

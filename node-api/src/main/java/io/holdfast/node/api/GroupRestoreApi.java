@@ -26,7 +26,7 @@ public interface GroupRestoreApi {
     Saved<GroupRestore> startGroupRestore(GroupStart start);
 
     /** Cancels a group restore. Devices that already have the new settings keep them. */
-    @Route("POST /group-restores/{id}/cancel")
+    @Route(value = "POST /group-restores/{id}/cancel", idOf = "group restore")
     Saved<GroupRestore> cancelGroupRestore(UUID id);
 
     /** Lists group restores, newest first, without their devices. */
@@ -34,7 +34,7 @@ public interface GroupRestoreApi {
     List<GroupRestore> groupRestores();
 
     /** Returns one group restore, with each device's result. */
-    @Route("GET /group-restores/{id}")
+    @Route(value = "GET /group-restores/{id}", idOf = "group restore")
     GroupRestore groupRestore(UUID id);
 
     /**

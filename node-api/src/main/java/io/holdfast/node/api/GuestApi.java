@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 public interface GuestApi {
     /** Lists a client's guests by name. */
     @Route("GET /guests?client")
+    @AllowNodes("forwards reads to the leader")
     List<Guest> guests(String client);
 
     /** Accepts that guests are gone, and keeps their last backups. Returns all of the client's guests. */

@@ -6,7 +6,8 @@ import org.jspecify.annotations.Nullable;
 /** The part of {@link NodeApi} for backup history and forecasts. Every node answers, also without a leader. */
 public interface HistoryApi {
     /** Returns each client's status and daily backup outcomes. */
-    @Route("GET /history?client&days")
+    @Route("GET /history?client&days=28")
+    @AllowOwners
     HistoryView history(Period period);
 
     /** Forecasts when each store of both sites will be full. */

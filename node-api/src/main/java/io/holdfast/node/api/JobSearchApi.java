@@ -12,11 +12,13 @@ public interface JobSearchApi {
     int PAGE = 50;
 
     /** Searches the jobs in the cluster state: running ones first, then the newest. */
-    @Route("GET /history/jobs?text&client&kind&outcome&from&until&skip")
+    @Route("GET /history/jobs?text&client&kind&outcome&from=0&until&skip=0")
     Found searchJobs(Search search);
 
     /** Returns a job's progress over time. */
-    @Route("GET /jobs/{id}/course")
+    @Route(value = "GET /jobs/{id}/course", idOf = "job")
+    @AllowNodes("forwards reads to the leader")
+    @AllowOwners
     Course jobCourse(UUID id);
 
     /**

@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
 public interface LifetimeApi {
     /** Returns the policies, and whether and why each backup is kept. Queries the catalogs. */
     @Route(value = "GET /retention", patience = Route.Patience.LONG)
+    @AllowNodes("forwards reads to the leader")
     RetentionView retention();
 
     /** Confirms that the leader's clock is right after it has jumped ahead, so that backups expire again. */
@@ -20,6 +21,7 @@ public interface LifetimeApi {
 
     /** Lists the pending expiries and hold releases, which can still be undone. */
     @Route("GET /expiries")
+    @AllowNodes("forwards reads to the leader")
     List<EndingView> endings();
 
     /** Cancels pending expiries or hold releases, atomically. Returns the cancelled entries. */
@@ -28,6 +30,7 @@ public interface LifetimeApi {
 
     /** Lists the legal holds. */
     @Route("GET /holds")
+    @AllowNodes("forwards reads to the leader")
     List<HoldView> holds();
 
     /** Places a legal hold. */
@@ -71,6 +74,7 @@ public interface LifetimeApi {
 
     /** Returns the status and recent runs of garbage collection. Queries every store. */
     @Route("GET /gc")
+    @AllowNodes("forwards reads to the leader")
     GcView gc();
 
     /** Expires what is due, marks and sweeps every store now; blocks until it is done. */
@@ -79,6 +83,7 @@ public interface LifetimeApi {
 
     /** Explains why each byte of each store is kept or deleted. Changes nothing. */
     @Route(value = "GET /gc/plan", patience = Route.Patience.MOVE)
+    @AllowNodes("forwards reads to the leader")
     GcPlanView gcPlan();
 
     /** Declares the other site lost: nothing waits for it any more until it is heard again. */

@@ -17,7 +17,8 @@ public interface MethodApi {
     Repository methods(@Nullable String name);
 
     /** A part of a package, from an offset on. */
-    @Route("GET /methods/packages/{sha256}?offset")
+    @Route("GET /methods/packages/{sha256}?offset=0")
+    @AllowNodes("fetches the packages that it lacks")
     Part packagePart(PartAt place);
 
     /** Uploads the next part of a package. The package is not distributed until a statement names it. */

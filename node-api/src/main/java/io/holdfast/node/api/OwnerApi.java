@@ -16,38 +16,47 @@ public interface OwnerApi {
 
     /** The clients that the caller may see, with their owners and verdicts; by name. */
     @Route(value = "GET /owners/systems", patience = Route.Patience.LONG)
+    @AllowOwners
     List<Owned> systems();
 
     /** Lists the stored verdicts of a client, given by name or id, newest test first. */
     @Route("GET /owners/verdicts?client")
+    @AllowOwners
     List<Verdict> verdicts(String client);
 
     /** Returns a restore test's result. REFUSED if the job is not a test or has not ended. */
-    @Route("GET /owners/tests/{id}")
+    @Route(value = "GET /owners/tests/{id}", idOf = "job")
+    @AllowOwners
     RestoreTest restoreTest(UUID id);
 
     /** Stores an owner's signed verdict on a restore test. Each test gets one verdict. */
     @Route("POST /owners/verdicts")
+    @AllowOwners
     Saved<Verdict> judge(Judgement judgement);
 
     /** Lists the messages between a client's owners and the backup team, oldest first. Takes a name or id. */
     @Route("GET /owners/messages?client")
+    @AllowOwners
     List<Message> messages(String client);
 
     /** Adds a message to a client's thread. */
     @Route("POST /owners/messages")
+    @AllowOwners
     Saved<Message> writeMessage(Writing writing);
 
     /** Records an owner's response to client handovers. Returns the clients' ids. */
     @Route("POST /owners/handovers")
+    @AllowOwners
     Saved<List<UUID>> acknowledge(Acknowledgement acknowledgement);
 
     /** Returns the calling data owner's settings. */
     @Route("GET /owners/settings")
+    @AllowOwners
     Chosen settings();
 
     /** Updates the calling data owner's settings. */
     @Route("POST /owners/settings")
+    @AllowOwners
     Saved<Chosen> changeSettings(Settings settings);
 
     /** The certification status that follows from the newest verdict. */

@@ -39,6 +39,7 @@ public interface PeopleApi {
 
     /** Lists all users and tokens, or only the one with the given name. */
     @Route("GET /accounts?name")
+    @AllowNodes("forwards reads to the leader")
     Accounts accounts(@Nullable String name);
 
     /** Creates an account, or replaces its certificate or key. */
@@ -46,7 +47,7 @@ public interface PeopleApi {
     Saved<AccountView> putAccount(AccountChange change);
 
     /** Removes an account, which ends its sessions. Returns what it was. */
-    @Route("DELETE /accounts/{id}")
+    @Route(value = "DELETE /accounts/{id}", idOf = "user or token")
     Saved<AccountView> deleteAccount(UUID id);
 
     /** Re-encrypts the caller's account with a new password or second factor. Ends all its sessions. */
@@ -55,5 +56,6 @@ public interface PeopleApi {
 
     /** Replicates ended sessions and used codes to all nodes. Idempotent. Returns the account's id. */
     @Route("POST /accounts/used")
+    @AllowNodes("reports sign-outs without the user's key; it can only name sessions and codes that it has seen")
     Saved<UUID> useUp(UsedUp used);
 }

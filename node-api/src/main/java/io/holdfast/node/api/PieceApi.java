@@ -7,19 +7,24 @@ import org.jspecify.annotations.Nullable;
 /** The part of {@link NodeApi} for data pieces (backups) and their content. */
 public interface PieceApi {
     /** Lists backups (data pieces), newest first. */
-    @Route("GET /pieces?client&limit&partial&until")
+    @Route("GET /pieces?client&limit=100&partial=false&until")
+    @AllowNodes("forwards reads to the leader")
+    @AllowOwners
     List<PieceView> pieces(Requests.PieceFilter filter);
 
     /** Returns one backup. */
-    @Route("GET /pieces/{id}")
+    @Route(value = "GET /pieces/{id}", idOf = "backup")
+    @AllowNodes("forwards reads to the leader")
+    @AllowOwners
     PieceView piece(UUID id);
 
     /** Returns a backup's header with its encrypted key, from which a read grant is created. */
-    @Route("GET /pieces/{id}/header")
+    @Route(value = "GET /pieces/{id}/header", idOf = "backup")
+    @AllowNodes("forwards reads to the leader")
     SealedPiece sealedPiece(UUID id);
 
     /** Returns encrypted frames from a backup's storage, for a caller who has opened its header with the passphrase. */
-    @Route("GET /pieces/{piece}/frames?ids")
+    @Route(value = "GET /pieces/{id}/frames?ids", idOf = "backup")
     FrameList frames(FrameRequest request);
 
     /**
@@ -45,6 +50,11 @@ public interface PieceApi {
     }
 
     /** Lists up to 100,000 entries of a backup. An agent decrypts them, since servers have no keys. */
-    @Route(value = "GET /pieces/{piece}/entries?path&recursive&via&grant", patience = Route.Patience.LONG)
+    @Route(
+            value = "GET /pieces/{id}/entries?path=&recursive=false&via&grant",
+            idOf = "backup",
+            patience = Route.Patience.LONG)
+    @AllowNodes("forwards reads to the leader")
+    @AllowOwners
     List<EntryView> ls(Requests.Listing request);
 }

@@ -13,9 +13,12 @@ public interface PlanApi {
 
     /** The runs and tests that the cluster state keeps, newest first. */
     @Route("GET /plans/runs")
+    @AllowNodes("forwards reads to the leader")
     List<PlanRun> planRuns();
 
-    @Route("GET /plans/runs/{id}")
+    /** Returns one run or test. */
+    @Route(value = "GET /plans/runs/{id}", idOf = "run")
+    @AllowNodes("forwards reads to the leader")
     PlanRun planRun(UUID id);
 
     /** Retries or skips what has stopped a run, or cancels a run. */
@@ -23,11 +26,13 @@ public interface PlanApi {
     PlanRun controlPlan(PlanControl request);
 
     /** The screens of a test's guests. */
-    @Route("GET /plans/runs/{id}/screens")
+    @Route(value = "GET /plans/runs/{id}/screens", idOf = "run")
+    @AllowNodes("forwards reads to the leader")
     List<GuestScreen> planScreens(UUID id);
 
     /** Each plan with what stands between it and a quick recovery; includes the plan {@code critical}. */
     @Route("GET /plans")
+    @AllowNodes("forwards reads to the leader")
     List<PlanReadiness> plans();
 
     /** Updates the warm copies of a client now. Returns the ids of the jobs. */

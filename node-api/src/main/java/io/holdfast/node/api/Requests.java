@@ -172,21 +172,21 @@ public final class Requests {
      * A failover to be done at this node's site.
      *
      * @param force proceed although the active site was seen alive
-     * @param operator who asks; the REST layer sets it from the certificate
+     * @param operator taken from the certificate
      * @param reason why, for the audit
      * @param operation the idempotency key
      */
     public record Failover(
             boolean force,
-            String operator,
-            String reason,
+            @FromCertificate String operator,
+            @JsonSetter(nulls = Nulls.AS_EMPTY) String reason,
             @Nullable UUID operation) {}
 
     /**
      * A planned switchover.
      *
      * @param to {@code local} or {@code dr}
-     * @param operator who asks; the REST layer sets it from the certificate
+     * @param operator taken from the certificate
      * @param reason why, for the audit
      * @param operation the idempotency key
      * @param drainSeconds how long running jobs are waited for before they are checkpointed, 0 to
@@ -195,8 +195,8 @@ public final class Requests {
      */
     public record Switchover(
             String to,
-            String operator,
-            String reason,
+            @FromCertificate String operator,
+            @JsonSetter(nulls = Nulls.AS_EMPTY) String reason,
             @Nullable UUID operation,
             @Nullable Integer drainSeconds,
             @Nullable Integer barrierSeconds) {
@@ -235,19 +235,26 @@ public final class Requests {
      *
      * @param on whether to enable it
      * @param requires {@code metadata} or {@code protected-backups}; absent: as before
-     * @param operator who asks; the REST layer sets it from the certificate
+     * @param operator taken from the certificate
      * @param reason why, for the audit
      */
-    public record AutoFailover(boolean on, @Nullable String requires, String operator, String reason) {}
+    public record AutoFailover(
+            boolean on,
+            @Nullable String requires,
+            @FromCertificate String operator,
+            @JsonSetter(nulls = Nulls.AS_EMPTY) String reason) {}
 
     /**
      * A request to set the policy for writes that cannot be PROTECTED.
      *
      * @param policy {@code availability} or {@code protection}
-     * @param operator who asks; the REST layer sets it from the certificate
+     * @param operator taken from the certificate
      * @param reason why, for the audit
      */
-    public record ChooseAckPolicy(String policy, String operator, String reason) {}
+    public record ChooseAckPolicy(
+            String policy,
+            @FromCertificate String operator,
+            @JsonSetter(nulls = Nulls.AS_EMPTY) String reason) {}
 
     /**
      * A rehearsal.
@@ -276,7 +283,9 @@ public final class Requests {
      * @param operator taken from the certificate
      */
     public record Reapply(
-            UUID item, long oursVersion, @Nullable String operator) {}
+            UUID item,
+            long oursVersion,
+            @FromCertificate @Nullable String operator) {}
 
     /**
      * A request to sign off a reconciliation report.
@@ -286,8 +295,8 @@ public final class Requests {
      * @param dropRevocations true to sign although revocations of the returned site are not in force here
      */
     public record Sign(
-            @Nullable String operator,
-            @Nullable String reason,
+            @FromCertificate @Nullable String operator,
+            @JsonSetter(nulls = Nulls.AS_EMPTY) @Nullable String reason,
             @Nullable Boolean dropRevocations) {}
 
     /**
@@ -301,8 +310,8 @@ public final class Requests {
     public record StorageMove(
             String device,
             boolean force,
-            @Nullable String operator,
-            @Nullable String reason) {}
+            @FromCertificate @Nullable String operator,
+            @JsonSetter(nulls = Nulls.AS_EMPTY) @Nullable String reason) {}
 
     /**
      * A request to verify the stores.
@@ -323,8 +332,8 @@ public final class Requests {
      */
     public record Expire(
             @JsonSetter(nulls = Nulls.AS_EMPTY) List<UUID> pieces,
-            @Nullable String operator,
-            @Nullable String reason,
+            @FromCertificate @Nullable String operator,
+            @JsonSetter(nulls = Nulls.AS_EMPTY) @Nullable String reason,
             @Nullable String unlistedOf) {
 
         public Expire {
@@ -352,8 +361,8 @@ public final class Requests {
     public record Hold(
             @Nullable UUID piece,
             @Nullable String client,
-            @Nullable String operator,
-            @Nullable String reason,
+            @FromCertificate @Nullable String operator,
+            @JsonSetter(nulls = Nulls.AS_EMPTY) @Nullable String reason,
             @Nullable UUID operation) {}
 
     /**
@@ -365,8 +374,8 @@ public final class Requests {
      */
     public record TakeBack(
             @JsonSetter(nulls = Nulls.AS_EMPTY) List<UUID> ids,
-            @Nullable String operator,
-            @Nullable String reason) {
+            @FromCertificate @Nullable String operator,
+            @JsonSetter(nulls = Nulls.AS_EMPTY) @Nullable String reason) {
         public TakeBack {
             ids = List.copyOf(ids);
             if (ids.isEmpty() || ids.size() > MAX_EXPIRING) {
@@ -385,7 +394,9 @@ public final class Requests {
      * @param reason why, for the audit
      */
     public record Release(
-            UUID hold, @Nullable String operator, @Nullable String reason) {}
+            UUID hold,
+            @FromCertificate @Nullable String operator,
+            @JsonSetter(nulls = Nulls.AS_EMPTY) @Nullable String reason) {}
 
     /**
      * A request to declare the other site lost.
@@ -396,6 +407,6 @@ public final class Requests {
      */
     public record Abandon(
             String site,
-            @Nullable String operator,
-            @Nullable String reason) {}
+            @FromCertificate @Nullable String operator,
+            @JsonSetter(nulls = Nulls.AS_EMPTY) @Nullable String reason) {}
 }

@@ -12,10 +12,12 @@ public interface ResourceApi {
      * @param type a type's word, or null for all
      */
     @Route("GET /resources?type")
+    @AllowNodes("forwards reads to the leader")
     List<ResourceView> resources(@Nullable String type);
 
     /** When each client was backed up last, and will be next; sorted by name. */
     @Route("GET /resources/clients")
+    @AllowNodes("forwards reads to the leader")
     List<ClientView> clients();
 
     /**
@@ -24,11 +26,12 @@ public interface ResourceApi {
      * @param resource its {@code version} is the one it replaces, or -1 for whichever
      * @return as stored, with its new version
      */
-    @Route("PUT /resources/{id}")
+    @Route(value = "PUT /resources/{id}", idOf = "resource")
+    @AllowNodes("saves the report of its own rehearsal")
     Saved<ResourceView> putResource(ResourceView resource);
 
     /** Deletes a resource. Refused while others reference it. Returns its id. */
-    @Route("DELETE /resources/{id}")
+    @Route(value = "DELETE /resources/{id}", idOf = "resource")
     Saved<UUID> deleteResource(UUID id);
 
     /** Previews the impact of changes, using the same rules as applying them. Changes nothing. */

@@ -10,7 +10,10 @@ import org.jspecify.annotations.Nullable;
 /** The part of {@link NodeApi} that chooses the data of a restore. */
 public interface RestorePointApi {
     /** Says which backup a restore takes, and up to which moment it replays logs. Changes nothing. */
-    @Route(value = "GET /restore-point?client&source&aim&micros&unclean&zone", patience = Route.Patience.LONG)
+    @Route(
+            value = "GET /restore-point?client&source=&aim=NEWEST&micros&unclean=REFUSE&zone",
+            patience = Route.Patience.LONG)
+    @AllowNodes("forwards reads to the leader")
     Resolution restorePoint(Wish wish);
 
     /** Which state of a source is wanted. */

@@ -26,7 +26,8 @@ public interface SiteApi {
      * Returns the progress of a failover or switchover whose request this node is serving, without waiting. {@code NOT_FOUND} for
      * another id or node.
      */
-    @Route(value = "GET /moves/{operation}", patience = Route.Patience.QUICK)
+    @Route(value = "GET /moves/{operation}", idOf = "failover or switchover", patience = Route.Patience.QUICK)
+    @AllowNodes("reads the operation's progress from the leader")
     MoveView move(UUID operation);
 
     /** Switches automatic failover; refused in a cluster without a witness. */
@@ -62,6 +63,7 @@ public interface SiteApi {
 
     /** Returns the reconciliation report of a returned site. */
     @Route("GET /reconcile")
+    @AllowNodes("forwards reads to the leader")
     ReconcileView reconcileReport();
 
     /** Applies one of the returned site's changes, unless the resource has changed here since it was reviewed. */
@@ -77,5 +79,6 @@ public interface SiteApi {
      * blocks until the sandbox is gone. Production is not touched.
      */
     @Route(value = "POST /rehearsals", patience = Route.Patience.MOVE)
+    @AllowNodes("starts a scheduled rehearsal at the other site")
     RehearsalView rehearse(Requests.Rehearsal request);
 }

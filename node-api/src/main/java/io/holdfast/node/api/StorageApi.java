@@ -6,6 +6,7 @@ import java.util.List;
 public interface StorageApi {
     /** The storages, and which site's stores their jobs use. Asks both stores and the catalogs. */
     @Route(value = "GET /storages", patience = Route.Patience.LONG)
+    @AllowNodes("forwards reads to the leader")
     List<StorageView> storages();
 
     /** Redirects a lost storage service's jobs to the other site's store. */

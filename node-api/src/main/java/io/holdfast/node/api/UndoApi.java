@@ -12,10 +12,13 @@ public interface UndoApi {
      * @param id as {@link UndoStart#id}; absent for all
      */
     @Route("GET /undo?id")
+    @AllowNodes("forwards reads to the leader")
+    @AllowOwners
     List<Undoable> undoables(@Nullable String id);
 
     /** Starts the restores that take one back, and returns at once. Repeating the request returns the same jobs. */
     @Route("POST /undo")
+    @AllowOwners
     UndoJobs startUndo(UndoStart request);
 
     /**

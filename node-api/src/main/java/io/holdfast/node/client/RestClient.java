@@ -9,6 +9,7 @@ import io.holdfast.node.api.HealthView;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Origin;
 import io.holdfast.node.api.PortalApi;
+import io.holdfast.node.api.RestRoute;
 import io.holdfast.node.api.Route;
 import io.holdfast.node.api.Sizes;
 import io.holdfast.standard.Endpoint;
@@ -45,7 +46,6 @@ public final class RestClient {
     /** The largest body that a node reads. */
     public static final int MAX_BODY_BYTES = 1 << 20;
 
-    private static final String API_PREFIX = "/api/v1";
     private static final String GZIP = "gzip";
     private static final SecureRandom RANDOM = new SecureRandom();
 
@@ -105,26 +105,24 @@ public final class RestClient {
     }
 
     private @Nullable Object call(Method method, Object @Nullable [] args) {
-        Route route = method.getAnnotation(Route.class);
-        if (route == null) {
+        if (!method.isAnnotationPresent(Route.class)) {
             return switch (method.getName()) {
                 case "hashCode" -> hashCode();
                 case "equals" -> false; // proxies are never compared
                 default -> "node at " + node;
             };
         }
+        RestRoute route = RestRoute.of(method);
+        Duration timeout = timeoutOf(route.declaration());
         if (method.getReturnType() == HealthView.class) {
-            return health(timeoutOf(route));
+            return health(timeout);
         }
         RouteCall call = RouteCall.of(route, args == null ? null : args[0]);
-        // String results are wrapped in a list, because the server would send a bare string without
-        // JSON quotes.
-        boolean text = method.getReturnType() == String.class;
-        Type type = text ? STRING_LIST.getType() : method.getGenericReturnType();
-        Object response = call.method().equals("GET")
-                ? read(call.path(), timeoutOf(route), type)
-                : write(call.method(), call.path(), call.body(), timeoutOf(route), type);
-        return text ? ((List<?>) response).getFirst() : response;
+        Type type = route.returnsText() ? STRING_LIST.getType() : method.getGenericReturnType();
+        Object response = route.isRead()
+                ? read(call.path(), timeout, type)
+                : write(call.method(), call.path(), call.body(), timeout, type);
+        return route.returnsText() ? ((List<?>) response).getFirst() : response;
     }
 
     private static Duration timeoutOf(Route route) {
@@ -163,9 +161,9 @@ public final class RestClient {
 
     private Object write(String method, String path, @Nullable Object body, Duration timeout, Type type) {
         byte[] content = body == null ? new byte[0] : ApiJson.print(body).getBytes(StandardCharsets.UTF_8);
-        Optional<SignedRequest> signed = signOrForward(method, API_PREFIX + path, content);
+        Optional<SignedRequest> signed = signOrForward(method, RestRoute.PREFIX + path, content);
         HttpRequest.Builder request = signed.isPresent()
-                ? newRequest(signed.get().path().substring(API_PREFIX.length()), timeout)
+                ? newRequest(signed.get().path().substring(RestRoute.PREFIX.length()), timeout)
                         .method(method, publisher(signed.get().body()))
                 : newRequest(path, timeout).method(method, publisher(content));
         signed.ifPresent(s -> s.headers().forEach(request::header));
@@ -191,7 +189,7 @@ public final class RestClient {
      */
     public HttpResponse<String> relay(String method, String path, byte[] body) {
         boolean write = !method.equals("GET") && !method.equals("HEAD");
-        HttpRequest.Builder request = newRequest(path.substring(API_PREFIX.length()), MOVE_TIMEOUT)
+        HttpRequest.Builder request = newRequest(path.substring(RestRoute.PREFIX.length()), MOVE_TIMEOUT)
                 .setHeader("Accept", "*/*")
                 .header(Origin.HEADER, Origin.current().onward());
         if (write) {
@@ -226,7 +224,7 @@ public final class RestClient {
         }
         if (caller.get().signed() instanceof SignedRequest request
                 && request.method().equals(method)
-                && request.path().startsWith(API_PREFIX)) {
+                && request.path().startsWith(RestRoute.PREFIX)) {
             return Optional.of(request);
         }
         throw ApiException.refused(
@@ -236,7 +234,7 @@ public final class RestClient {
     }
 
     private HttpRequest.Builder newRequest(String path, Duration timeout) {
-        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create("https://" + node + API_PREFIX + path))
+        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create("https://" + node + RestRoute.PREFIX + path))
                 .timeout(timeout)
                 .header("Accept", "application/json");
         return session.isEmpty() ? request : request.header(PortalApi.SESSION, session);

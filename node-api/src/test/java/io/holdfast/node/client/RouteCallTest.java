@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Requests;
+import io.holdfast.node.api.RestRoute;
 import io.holdfast.node.api.Route;
 import java.io.IOException;
 import java.lang.reflect.Method;
@@ -23,7 +24,7 @@ class RouteCallTest {
                 .filter(m -> m.getName().equals(method))
                 .findFirst()
                 .orElseThrow();
-        return RouteCall.of(asked.getAnnotation(Route.class), argument);
+        return RouteCall.of(RestRoute.of(asked), argument);
     }
 
     @Test
@@ -40,6 +41,14 @@ class RouteCallTest {
         Requests.Release release = new Requests.Release(ID, "ada", "closed");
         assertThat(call("release", release)).isEqualTo(new RouteCall("POST", "/holds/release", release));
         assertThat(call("deleteResource", ID)).isEqualTo(new RouteCall("DELETE", "/resources/" + ID, null));
+    }
+
+    @Test
+    void aRouteWithAnIdInItsUrlSaysWhatTheIdIsOf() {
+        assertThat(RestRoute.all())
+                .filteredOn(route -> route.parameters().stream().anyMatch(value -> value.type() == UUID.class))
+                .isNotEmpty()
+                .noneMatch(route -> route.declaration().idOf().isEmpty());
     }
 
     /** The published table has them all, as the server was asked for its own. */

@@ -29,7 +29,7 @@ record ConsoleContext(
     }
 
     private Object send(ConsoleUser user, Apis.Call call) {
-        return call.route().startsWith("GET ")
+        return call.route().isRead()
                 ? Glance.at(() -> call.on(node))
                 : call.on(user.restClient(nodeInfo.restEndpoint()).api());
     }

@@ -1,9 +1,13 @@
 package io.holdfast.node.rest;
 
 import io.holdfast.common.SecurityAlarmSink;
+import io.holdfast.node.api.AllowNodes;
+import io.holdfast.node.api.AllowOwners;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
+import io.holdfast.node.api.Origin;
 import io.holdfast.node.api.PortalApi;
+import io.holdfast.node.api.RestRoute;
 import io.holdfast.node.client.Identity;
 import io.holdfast.node.client.SignedRequest;
 import io.holdfast.standard.Letters;
@@ -31,12 +35,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Authenticates REST requests and records the caller. Operators are identified by certificate. Nodes need an operator-signed
- * request, or an {@link AllowNodes} endpoint. Portals may sign users in, and call {@link AllowOwners} endpoints with a data owner's
+ * request, or an {@link AllowNodes} route. Portals may sign users in, and call {@link AllowOwners} routes with a data owner's
  * session.
  */
 @ServerFilter(ServerFilter.MATCH_ALL_PATTERN)
 final class RestAuthFilter {
     private static final String CALLER_ATTRIBUTE = "holdfast.caller";
+    private static final String BODY_ATTRIBUTE = "holdfast.body";
     private static final String PEER_ATTRIBUTE = "holdfast.peer";
     private static final String CONTEXT_ADVICE = "Use the operator context that init wrote (--context).";
     private static final byte[] EMPTY_BODY = {};
@@ -63,6 +68,15 @@ final class RestAuthFilter {
     static Caller caller(HttpRequest<?> request) {
         return request.getAttribute(CALLER_ATTRIBUTE, Caller.class)
                 .orElseThrow(() -> new IllegalStateException("request passed without an identity"));
+    }
+
+    /** Returns the body of an authenticated request: the bytes that its signature, if any, was checked against. */
+    static byte[] body(HttpRequest<?> request) {
+        return request.getAttribute(BODY_ATTRIBUTE, byte[].class).orElseThrow();
+    }
+
+    static Origin origin(HttpRequest<?> request) {
+        return Origin.of(request.getRemoteAddress(), request.getHeaders().get(Origin.HEADER));
     }
 
     /** Returns the name in the request's client certificate, even if the request was refused. */
@@ -129,9 +143,9 @@ final class RestAuthFilter {
         } catch (CertificateException e) {
             throw new Forbidden(": " + e.getMessage(), CONTEXT_ADVICE);
         }
+        request.setAttribute(BODY_ATTRIBUTE, body == null ? EMPTY_BODY : body);
         try {
-            request.setAttribute(
-                    CALLER_ATTRIBUTE, resolveCaller(peer, rights, request, body == null ? EMPTY_BODY : body));
+            request.setAttribute(CALLER_ATTRIBUTE, resolveCaller(peer, rights, request, body(request)));
         } catch (Forbidden e) {
             // An operator may just have a wrong clock or context; from any other peer, a refused
             // request is suspicious.
@@ -179,9 +193,7 @@ final class RestAuthFilter {
         if (isPortalRoute(request)) {
             return new Caller(portal.role(), portal.id(), null);
         }
-        if (RouteAttributes.getRouteInfo(request)
-                .filter(route -> route.getAnnotationMetadata().hasAnnotation(AllowOwners.class))
-                .isEmpty()) {
+        if (RestRouter.routeOf(request).filter(RestRoute::allowsOwners).isEmpty()) {
             throw new Forbidden(
                     ": portal %s may not %s %s".formatted(portal.id(), request.getMethodName(), request.getPath()),
                     CONTEXT_ADVICE);
@@ -197,9 +209,7 @@ final class RestAuthFilter {
     }
 
     private static boolean isPortalRoute(HttpRequest<?> request) {
-        return RouteAttributes.getRouteInfo(request)
-                .filter(route -> route.getDeclaringType() == PortalController.class)
-                .isPresent();
+        return RestRouter.routeOf(request).filter(RestRoute::isForPortals).isPresent();
     }
 
     /** Returns the owner session that a portal has sent; empty without one. */
@@ -239,8 +249,7 @@ final class RestAuthFilter {
 
     /** Also true for an unknown route, so that every caller gets a 404. */
     private static boolean allowsNodes(HttpRequest<?> request) {
-        return RouteAttributes.getRouteInfo(request)
-                .map(route -> route.getAnnotationMetadata().hasAnnotation(AllowNodes.class))
-                .orElse(true);
+        return RouteAttributes.getRouteInfo(request).isEmpty()
+                || RestRouter.routeOf(request).filter(RestRoute::allowsNodes).isPresent();
     }
 }

@@ -55,7 +55,7 @@ final class RestErrorMapper {
                             request.getMethodName() + " " + request.getPath(),
                             Deed.Result.REFUSED,
                             String.valueOf(exception.getMessage())),
-                    ControllerSupport.origin(request));
+                    RestAuthFilter.origin(request));
             return HttpResponse.<ErrorView>status(HttpStatus.FORBIDDEN).body(exception.toErrorView());
         }
     }

@@ -17,8 +17,6 @@ import io.micronaut.http.HttpMethod;
 import io.micronaut.http.server.exceptions.ServerStartupException;
 import io.micronaut.runtime.server.EmbeddedServer;
 import io.micronaut.web.router.Router;
-import io.swagger.v3.oas.annotations.OpenAPIDefinition;
-import io.swagger.v3.oas.annotations.info.Info;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -32,17 +30,6 @@ import java.util.stream.Collectors;
  * The HTTPS server of a node's REST API. Requests run on virtual threads and may block. Its Micronaut
  * context is its own: nothing else of the process is wired by it.
  */
-@OpenAPIDefinition(
-        info =
-                @Info(
-                        title = "holdfast",
-                        version = "v1",
-                        description =
-                                "A disaster-recovery-first backup cluster. Mutual TLS: the client's certificate carries"
-                                        + " the role operator or node. A node that is not the leader forwards a change only when"
-                                        + " the operator has signed it, as the holdfast command does. Each change is answered"
-                                        + " with its level, PROTECTED or UNPROTECTED with rpoAtRisk. Errors are ErrorView; 409"
-                                        + " refused by mode or epoch, 504 outcome unknown, 503 certainly not done, try later."))
 public final class RestServer implements AutoCloseable {
     /** Property that the beans of this package require. */
     static final String ENABLED_PROPERTY = "holdfast.rest";

@@ -331,6 +331,48 @@ class RestTest {
     }
 
     @Test
+    void anAbsentParameterHasTheDefaultOfItsRoute() throws Exception {
+        raw("GET", "/api/v1/jobs?limit=", "");
+        raw("GET", "/api/v1/pieces/" + FakeNodeApi.PIECE + "/entries", "");
+
+        assertThat(NODE.asked)
+                .containsExactly(
+                        "jobs JobFilter[client=null, state=null, limit=100] as operator ada",
+                        "ls Listing[piece=%s, path=, recursive=false, via=null, grant=null] as operator ada"
+                                .formatted(FakeNodeApi.PIECE));
+    }
+
+    @Test
+    void aRefusalNamesWhatIsMissingOrMalformed() throws Exception {
+        String other = "{\"id\":\"%s\",\"info\":{},\"optional\":{}}".formatted(FakeNodeApi.JOB);
+
+        assertThat(raw("GET", "/api/v1/guests", "").body()).contains("USAGE", "[client] not specified");
+        assertThat(raw("GET", "/api/v1/jobs?limit=many", "").body()).contains("USAGE", "[limit] for value [many]");
+        assertThat(raw("GET", "/api/v1/pieces/17", "").body()).contains("USAGE", "'17' is not the id of a backup");
+        assertThat(raw("POST", "/api/v1/holds", "").body()).contains("USAGE", "[body] not specified");
+        assertThat(raw("POST", "/api/v1/downloads", "{}").body()).contains("USAGE", "The field 'piece' is missing");
+        assertThat(raw("PUT", "/api/v1/resources/" + FakeNodeApi.PIECE, other).body())
+                .contains("USAGE", "Use one id in both");
+        assertThat(NODE.asked).isEmpty();
+    }
+
+    @Test
+    void theDescriptionExplainsEveryRouteAndDefinesWhatItRefersTo() throws Exception {
+        JsonNode document = new ObjectMapper().valueToTree(new Yaml().load(OpenApiDocument.yaml()));
+
+        assertThat(document.get("paths").findParents("operationId"))
+                .isNotEmpty()
+                .noneMatch(operation -> operation.path("summary").asText().isEmpty());
+        assertThat(document.findValuesAsText("$ref"))
+                .isNotEmpty()
+                .allMatch(reference -> document.at(reference.substring(1)).has("type"));
+        assertThat(document.at("/components/schemas/Requests.Expire/properties/pieces/description")
+                        .asText())
+                .isEqualTo("at most " + Requests.MAX_EXPIRING);
+        assertThat(document.get("paths").fieldNames()).toIterable().noneMatch(path -> path.contains("/portal/"));
+    }
+
+    @Test
     void healthAndTheDescriptionOfTheApiAreServed() throws Exception {
         assertThat(raw("GET", "/health", "").statusCode()).isEqualTo(200);
         HttpResponse<String> document = raw("GET", "/api/v1/openapi.yml", "");

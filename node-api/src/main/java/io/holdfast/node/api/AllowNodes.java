@@ -1,4 +1,4 @@
-package io.holdfast.node.rest;
+package io.holdfast.node.api;
 
 import java.lang.annotation.Documented;
 import java.lang.annotation.ElementType;
@@ -7,13 +7,13 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Marks an endpoint that a node may call on its own behalf. Other endpoints accept only operator-signed requests from nodes. Listed
+ * Marks a {@link Route} that a node may call on its own behalf. Other routes accept only operator-signed requests from nodes. Listed
  * in {@code cluster-node/ROLES.md}.
  */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.METHOD)
-@interface AllowNodes {
-    /** Why a node needs to call the endpoint. */
+public @interface AllowNodes {
+    /** Why a node needs to call the route. */
     String value();
 }

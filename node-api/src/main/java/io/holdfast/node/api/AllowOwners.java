@@ -1,4 +1,4 @@
-package io.holdfast.node.rest;
+package io.holdfast.node.api;
 
 import java.lang.annotation.Documented;
 import java.lang.annotation.ElementType;
@@ -6,8 +6,11 @@ import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
-/** Marks an endpoint that a portal may call with a data owner's session. The call is authorized as that user. */
+/**
+ * Marks a {@link Route} that a portal may call with a data owner's session. The call is authorized as that user. Other
+ * routes of {@link NodeApi} refuse portals.
+ */
 @Documented
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.METHOD)
-@interface AllowOwners {}
+public @interface AllowOwners {}
