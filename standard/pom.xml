@@ -8,4 +8,8 @@
   </parent>
   <artifactId>standard</artifactId>
   <description>The open standard as pure values: identifiers, MBR, resources, catalog records, epochs</description>
+
+  <dependencies>
+    <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-core</artifactId></dependency>
+  </dependencies>
 </project>

@@ -242,9 +242,9 @@ class LayeringTest {
     }
 
     @Test
-    void theStandardNeedsTheJdkAlone() {
-        onlyNeeds("standard", "java..", "org.jspecify..")
-                .because("another vendor must be able to take the standard without our libraries")
+    void theStandardNeedsOnlyTheJdkAndAJsonParser() {
+        onlyNeeds("standard", "java..", "org.jspecify..", "com.fasterxml.jackson.core..")
+                .because("another vendor must be able to take the standard without the libraries of our programs")
                 .check(product);
     }
 

@@ -87,7 +87,7 @@ public sealed interface Json {
      *     than {@link #MAX_DEPTH}, a key twice in one object, or a number of more than 400 digits
      */
     static Json parse(String text, int maxChars) {
-        return new JsonParser(text, maxChars, new HashMap<>()).parseDocument();
+        return JsonReader.read(text, maxChars, new HashMap<>());
     }
 
     /**
@@ -96,7 +96,7 @@ public sealed interface Json {
      * @param keyOffsets receives the character offset of each top-level key
      */
     static Json parse(String text, Map<String, Integer> keyOffsets) {
-        return new JsonParser(text, MAX_CHARS, keyOffsets).parseDocument();
+        return JsonReader.read(text, MAX_CHARS, keyOffsets);
     }
 
     /** The canonical text: sorted keys, no white space, numbers without exponent. */
@@ -128,14 +128,6 @@ public sealed interface Json {
 
     default long longValue(String key) {
         return view().longValue(key);
-    }
-
-    default int intValue(String key) {
-        return view().intValue(key);
-    }
-
-    default boolean bool(String key) {
-        return view().bool(key);
     }
 
     default List<JsonView> list(String key) {

@@ -30,23 +30,33 @@ class JsonTest {
             quoteCharacter = '~',
             value = {
                 "{\"a\":1,\"a\":2}|7|once",
-                "{\"a\":1|6|or '}'",
-                "[1,]|3|JSON value",
-                "01|0|leading zeros",
-                "1.|2|digit",
-                "\"a|0|end of the string",
-                "\"\\x\"|1|one of",
-                "tru|0|JSON value",
+                "{\"a\":1|5|bracket",
+                "[1,]|3|comma",
+                "01|0|JSON",
+                "1.|1|JSON",
+                "\"a|1|quote",
+                "\"\\x\"|2|JSON",
+                "tru|2|JSON",
+                "~~|0|JSON value",
                 "1 2|2|nothing after",
-                "1e99999|0|exponent",
+                "1e99999|0|400 digits",
+                "100e2147483647|0|400 digits",
+                "1e99999999999|0|400 digits",
                 "1e999|0|400 digits",
-                "NaN|0|JSON value",
+                "NaN|2|JSON",
             })
     void badTextsNamePositionAndForm(String text, int position, String expected) {
         assertThatThrownBy(() -> Json.parse(text)).isInstanceOfSatisfying(FormatException.class, e -> {
             assertThat(e.expected()).contains(expected);
             assertThat(e.position()).isEqualTo(position);
         });
+    }
+
+    @Test
+    void whatWasExpectedDoesNotQuoteAPassword() {
+        assertThatThrownBy(() -> Json.parse("{\"password\": s3cret}"))
+                .isInstanceOfSatisfying(
+                        FormatException.class, e -> assertThat(e.expected()).doesNotContain("s3"));
     }
 
     @Test
