@@ -582,53 +582,30 @@ def open_root(piece: Piece, recovery_key: Key) -> Reference:
 # KEYS.md
 
 
-def wide_encoding(file: bytes) -> str | None:
-    """The encoding of a passphrase file in UTF-32 or UTF-16."""
-    for encoding in "utf-32-le", "utf-32-be", "utf-16-le", "utf-16-be":
-        if file.startswith("\ufeff".encode(encoding)):
-            return encoding
-    even, odd = file[::2].count(0), file[1::2].count(0)
-    if len(file) % 2 or abs(even - odd) <= len(file) // 32:
-        return None
-    return "utf-16-be" if even > odd else "utf-16-le"
-
-
-def spellings(file: bytes) -> list[bytes]:
-    """The bytes to try for a passphrase file: the normalized passphrase, then
-    the spellings of release 0.2."""
-
-    def first_line(text: str) -> str:
-        return re.split("[\r\n]", text)[0]
-
-    def misread(data: bytes) -> str:
-        return first_line(data.decode(errors="replace"))
-
-    if encoding := wide_encoding(file):
-        text = file.decode(encoding, "replace")
-        given = first_line(text.removeprefix("\ufeff"))
-    else:
-        line = re.split(b"[\r\n]", file.removeprefix(b"\xef\xbb\xbf"))[0]
-        try:
-            given = line.decode()
-        except UnicodeDecodeError:
-            given = line.decode("cp1252", "replace")
+def read_passphrase(name: str) -> bytes:
+    """The passphrase in a file. After "raw:", as release 0.2 read the file."""
+    file = Path(name.removeprefix("raw:")).read_bytes()
+    if name.startswith("raw:"):
+        return re.split("[\r\n]", file.decode(errors="replace"))[0].encode()
+    marked = (
+        encoding
+        for encoding in ("utf-32-le", "utf-32-be", "utf-16-le", "utf-16-be")
+        if file.startswith("\ufeff".encode(encoding))
+    )
+    not_text = f"{name}: is not UTF-8 text; save a copy as UTF-8"
+    try:
+        text = file.decode(next(marked, "utf-8"))
+    except UnicodeDecodeError:
+        raise Invalid(not_text) from None
+    require("\0" not in text, not_text)
+    given = re.split("[\r\n]", text.removeprefix("\ufeff"))[0]
     normal = re.sub(
         r"[^\S\x85\xa0\u2007\u202f]+\Z",
         "",
         unicodedata.normalize("NFC", given),
     )
-    if len(normal.encode("utf-16-le")) < 2 * 8:
-        normal = given
-    marked = "\ufeff" + given
-    texts = [
-        normal,
-        given,
-        misread(file),
-        marked,
-        misread(marked.encode("utf-16-le")),
-        misread(given.encode("cp1252", "replace")),
-    ]
-    return [text.encode() for text in dict.fromkeys(texts)]
+    is_short = len(normal.encode("utf-16-le")) < 2 * 8
+    return (given if is_short else normal).encode()
 
 
 def unseal_with_passphrase(
@@ -1232,7 +1209,7 @@ def list_backups(folders: list[Path]) -> None:
 def restore_backup(
     folders: list[Path],
     mbr: Path | None,
-    passphrase_file: Path,
+    passphrase_file: str,
     backup: str,
     target: Path,
 ) -> None:
@@ -1249,9 +1226,7 @@ def restore_backup(
         ),
         f"{target}: is inside the store",
     )
-    passphrases, frames = spellings(passphrase_file.read_bytes()), Frames(
-        folders
-    )
+    passphrases, frames = [read_passphrase(passphrase_file)], Frames(folders)
     piece = next(
         (
             piece
@@ -1323,7 +1298,7 @@ def main() -> int:
                 restore_backup(
                     [Path(store), *options.also],
                     options.mbr,
-                    Path(passphrase_file),
+                    passphrase_file,
                     backup,
                     Path(target),
                 )

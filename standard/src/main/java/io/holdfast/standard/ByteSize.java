@@ -40,7 +40,7 @@ public final class ByteSize {
     private static long parseBytes(String text, String size, int unitsPerByte) {
         Matcher form = SIZE.matcher(size);
         if (form.matches()) {
-            BigDecimal value = ParserSupport.number(form.group(1));
+            BigDecimal value = new BigDecimal(form.group(1));
             if (form.group(2) != null) {
                 int power = 1 + "kmgtp".indexOf(Letters.lower(form.group(2)));
                 value = value.multiply(BigDecimal.valueOf(form.group(3).isEmpty() ? 1000 : 1024)
@@ -51,7 +51,8 @@ public final class ByteSize {
                 return value.longValue() / unitsPerByte;
             }
         }
-        throw new FormatException("size", text, "a number of bytes such as 500MB or 2GB, without thousands separators");
+        throw new FormatException(
+                "size", text, "a number of bytes such as 500MB or 1.5GB, without thousands separators");
     }
 
     /** The shortest text that {@link #parse} reads as this number. */

@@ -14,8 +14,7 @@ import java.util.regex.Pattern;
 public final class DurationParser {
     private static final long SECONDS_PER_DAY = 86_400;
     private static final Duration MAX_DURATION = Duration.ofDays(1_000_000);
-    private static final Pattern AMOUNT_WITH_UNIT =
-            Pattern.compile("\\G(" + ParserSupport.NUMBER + ") ?([a-z]+)(?:,? (?:and )?)?");
+    private static final Pattern AMOUNT_WITH_UNIT = Pattern.compile("\\G(" + ParserSupport.NUMBER + ") ?([a-z]+) ?");
     private static final Pattern ISO_CALENDAR = Pattern.compile("p(?:[0-9]+[ymwd]){1,4}");
     private static final Pattern AMBIGUOUS_M_UNIT = Pattern.compile("(?i)[^ph]*[0-9] ?m(?![a-z]).*");
 
@@ -71,11 +70,11 @@ public final class DurationParser {
     }
 
     private static Duration sumParts(String text, String parts) {
-        Matcher part = AMOUNT_WITH_UNIT.matcher(parts.replaceFirst("^an? ", "1 "));
+        Matcher part = AMOUNT_WITH_UNIT.matcher(parts);
         BigDecimal seconds = BigDecimal.ZERO;
         while (part.find()) {
             seconds = seconds.add(
-                    ParserSupport.number(part.group(1)).multiply(BigDecimal.valueOf(secondsOf(text, part.group(2)))));
+                    new BigDecimal(part.group(1)).multiply(BigDecimal.valueOf(secondsOf(text, part.group(2)))));
             if (part.end() == part.regionEnd()) {
                 return Duration.ofMillis(seconds.movePointRight(3).longValueExact());
             }

@@ -1,15 +1,14 @@
 package io.holdfast.standard;
 
-import java.math.BigDecimal;
 import java.util.regex.Pattern;
 
 /** Shared code of the parsers for typed values: spaces and decimal numbers. */
 public final class ParserSupport {
     /**
-     * A regular expression for a number with a decimal point or comma. It does not match {@code 1,000} or
-     * {@code 1.000}, which mean one in some countries and a thousand in others.
+     * A regular expression for a decimal number. It does not match {@code 1.000}, which means one in some countries and a
+     * thousand in others.
      */
-    public static final String NUMBER = "(?![1-9][0-9]{0,2}[.,][0-9]{3}(?![0-9]))[0-9]{1,16}(?:[.,][0-9]{1,9})?";
+    static final String NUMBER = "(?![1-9][0-9]{0,2}\\.[0-9]{3}(?![0-9]))[0-9]{1,16}(?:\\.[0-9]{1,9})?";
 
     private static final Pattern SPACES = Pattern.compile("[\\s\\p{Z}]+");
 
@@ -18,10 +17,5 @@ public final class ParserSupport {
     /** The text without surrounding spaces, and with one ASCII space for each run of spaces of any kind. */
     public static String trim(String text) {
         return SPACES.matcher(text).replaceAll(" ").strip();
-    }
-
-    /** The value of a text that matches {@link #NUMBER}. */
-    public static BigDecimal number(String text) {
-        return new BigDecimal(text.replace(',', '.'));
     }
 }

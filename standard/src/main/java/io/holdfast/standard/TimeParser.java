@@ -17,24 +17,25 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a point in time as Holdfast, {@code date} and databases print it, or as people type it:
+ * Reads a point in time as Holdfast and databases print it, or as people type it:
  * {@code 2026-12-19 14:30:05+05:30}, {@code 3 Dec 2026, 22:00}, {@code yesterday 9:00}, {@code 2 hours ago}.
  */
 public final class TimeParser {
     private static final int MAX_CHARS = 200;
     private static final Duration MICROSECOND = Duration.ofNanos(1000);
-    private static final Pattern TIME_OF_DAY =
-            Pattern.compile("(?i)(\\d{1,2})(?:[:.](\\d\\d)(?::(\\d\\d)(?:[.,](\\d{0,9}))?)?)? ?(?:([ap])\\.?m\\.?)?");
-    private static final Pattern DATE_TIME = Pattern.compile("(?i)(?:(?<date>.+?)(?:,? (?:at )?|T))??"
-            + "(?<time>\\d{1,2}(?::\\d\\d(?<seconds>:\\d\\d(?:[.,](?<fraction>\\d{0,9}))?)?(?: ?[ap]m\\b)?| ?[ap]m\\b))"
-            + "(?: ?(?<zone>[-+−a-z].*?))?(?<year> \\d{4})?");
+    private static final Pattern DATE_TIME = Pattern.compile(
+            "(?i)(?:(?<date>.+?)(?:,? |T))??"
+                    + "(?<time>\\d{1,2}:\\d\\d(?<seconds>:\\d\\d(?:\\.(?<fraction>\\d{1,9}))?)?(?: ?[ap]m\\b)?) ?(?<zone>[-+a-z].*)?");
+    private static final DateTimeFormatter TIME_OF_DAY = new DateTimeFormatterBuilder()
+            .parseCaseInsensitive()
+            .appendPattern("[h[:mm][ ]a][H[:mm[:ss")
+            .appendFraction(ChronoField.NANO_OF_SECOND, 0, 9, true)
+            .toFormatter(Locale.ENGLISH);
 
-    /** Only unambiguous formats: in 01/02/2026, day and month could be confused. */
-    private static final List<String> DATE_PATTERNS = List.of(
-            "uuuu-M-d", "uuuu/M/d", "d.M.uuuu", "uuuu年M月d日", "d[.] [MMMM][MMM][ uuuu]", "[MMMM][MMM] d[[,] uuuu]");
+    /** The forms in which listings and the portal print dates. In 01/02/2026, day and month could be confused. */
+    private static final String DATE_PATTERN = "[uuuu-M-d][d[.] MMM uuuu][MMM d, uuuu][uuuu年M月d日]";
 
     /** The languages in which the portal prints months. */
     private static final List<String> LANGUAGES = List.of("en", "de", "es", "fr", "tr");
@@ -73,7 +74,7 @@ public final class TimeParser {
     }
 
     /**
-     * Reads a time. Without a date or a year, it is the most recent such time.
+     * Reads a time. Without a date, it is the most recent such time.
      *
      * @param zone applies unless the text names one
      * @throws FormatException if the text is not a time
@@ -82,15 +83,10 @@ public final class TimeParser {
         if (text.length() > MAX_CHARS) {
             throw invalid(text);
         }
-        String typed = ParserSupport.trim(text)
-                .replaceFirst("^(\\d{4})(\\d\\d)(\\d\\d)[-T](\\d\\d)(\\d\\d)(\\d\\d)(Z?)$", "$1-$2-$3 $4:$5:$6$7");
+        String typed = ParserSupport.trim(text);
         ZonedDateTime here = now.atZone(zone);
-        if (typed.matches("(?i)(just )?now")) {
+        if (typed.equalsIgnoreCase("now")) {
             return new Span(here, MICROSECOND);
-        }
-        if (typed.matches("@\\d{1,11}")) {
-            return new Span(
-                    Instant.ofEpochSecond(Long.parseLong(typed.substring(1))).atZone(zone), Duration.ofSeconds(1));
         }
         Matcher dateTime = DATE_TIME.matcher(typed);
         if (dateTime.matches()) {
@@ -110,32 +106,22 @@ public final class TimeParser {
 
     /** Reads {@code 9:00}, {@code 09:00:05}, {@code 22} or {@code 10pm}; {@code 24:00} is midnight. */
     public static LocalTime timeOfDay(String text) {
-        Matcher time = TIME_OF_DAY.matcher(ParserSupport.trim(text));
-        if (time.matches()) {
-            int hour = parseOrZero(time.group(1));
-            int minute = parseOrZero(time.group(2));
-            int second = parseOrZero(time.group(3));
-            int nanos = parseOrZero((Objects.toString(time.group(4), "") + "000000000").substring(0, 9));
-            String half = time.group(5);
-            boolean validHour =
-                    half == null ? hour < 24 || (hour == 24 && minute + second + nanos == 0) : hour >= 1 && hour <= 12;
-            if (validHour && minute < 60 && second < 60) {
-                hour = half == null ? hour % 24 : hour % 12 + (half.equalsIgnoreCase("p") ? 12 : 0);
-                return LocalTime.of(hour, minute, second, nanos);
-            }
+        try {
+            return LocalTime.parse(ParserSupport.trim(text), TIME_OF_DAY);
+        } catch (DateTimeParseException _) {
+            throw new FormatException("time of day", text, "a time of day such as 9:00 or 22:30");
         }
-        throw new FormatException("time of day", text, "a time of day such as 9:00 or 22:30");
     }
 
     private static Span parseDateTime(Matcher parts, ZonedDateTime now) {
         String date = parts.group("date");
-        String year = Objects.toString(parts.group("year"), "");
-        LocalDateTime local = parseDate(Objects.toString(date, "today") + year, now.toLocalDate())
+        LocalDateTime local = parseDate(Objects.toString(date, "today"), now.toLocalDate())
                 .plusDays(parts.group("time").startsWith("24") ? 1 : 0)
                 .atTime(timeOfDay(parts.group("time")));
-        String zone = parts.group("zone");
-        ZonedDateTime start =
-                local.atZone(zone == null ? now.getZone() : TimeZoneParser.parseAt(zone, local, now.getZone()));
+        ZonedDateTime start = local.atZone(now.getZone());
+        if (parts.group("zone") != null) {
+            start = local.atZone(TimeZoneParser.parseAt(parts.group("zone"), start));
+        }
         if (date == null) {
             start = start.plusDays(1); // it may already be tomorrow in the named zone
             while (start.isAfter(now)) {
@@ -154,30 +140,22 @@ public final class TimeParser {
         if (text.matches("(?i)today|yesterday")) {
             return text.equalsIgnoreCase("today") ? today : today.minusDays(1);
         }
-        String date = text.replaceFirst("(?i)^(on|mon|tue|wed|thu|fri|sat|sun)([a-z]*day)?,? ", "");
         for (String language : LANGUAGES) {
-            for (String pattern : DATE_PATTERNS) {
-                DateTimeFormatter format = new DateTimeFormatterBuilder()
-                        .parseCaseInsensitive()
-                        .appendPattern(pattern)
-                        .parseDefaulting(ChronoField.YEAR, today.getYear())
-                        .toFormatter(Locale.of(language))
-                        .withResolverStyle(ResolverStyle.STRICT);
-                try {
-                    LocalDate day = LocalDate.parse(date, format);
-                    if (Math.abs(day.getYear()) <= 9999) {
-                        return day.isAfter(today) && !date.matches(".*\\d{4}.*") ? day.minusYears(1) : day;
-                    }
-                } catch (DateTimeParseException _) {
-                    // Try the next format.
+            DateTimeFormatter format = new DateTimeFormatterBuilder()
+                    .parseCaseInsensitive()
+                    .appendPattern(DATE_PATTERN)
+                    .toFormatter(Locale.of(language))
+                    .withResolverStyle(ResolverStyle.STRICT);
+            try {
+                LocalDate day = LocalDate.parse(text, format);
+                if (Math.abs(day.getYear()) <= 9999) {
+                    return day;
                 }
+            } catch (DateTimeParseException _) {
+                // The month may be of the next language.
             }
         }
         throw invalid(text);
-    }
-
-    private static int parseOrZero(@Nullable String digits) {
-        return digits == null ? 0 : Integer.parseInt(digits);
     }
 
     private static FormatException invalid(String text) {

@@ -1,8 +1,8 @@
 package io.holdfast.chaos.kit;
 
 import io.holdfast.chunk.Argon2id;
-import io.holdfast.chunk.PassphraseSpellings;
 import java.lang.constant.ClassDesc;
+import java.lang.reflect.Method;
 import java.util.HexFormat;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -18,9 +18,9 @@ public final class DerivedKeyCache {
     static void install() {
         try {
             CallRewriter.replace(
-                    PassphraseSpellings.class,
-                    "deriveKey",
+                    Argon2id.class,
                     "derive",
+                    "compute",
                     (code, call) -> code.invokestatic(
                             ClassDesc.of(DerivedKeyCache.class.getName()), "derive", call.typeSymbol()));
         } catch (Exception e) {
@@ -28,11 +28,22 @@ public final class DerivedKeyCache {
         }
     }
 
-    /** Hook for {@link Argon2id#derive}. Returns a copy, since the caller wipes it. */
+    /** Replaces the computation inside {@link Argon2id#derive}. Returns a copy, since the caller wipes it. */
     public static byte[] derive(char[] passphrase, byte[] salt, Argon2id.Cost cost, int bytes) {
         return KEYS.computeIfAbsent(
                         new Input(new String(passphrase), HexFormat.of().formatHex(salt), cost, bytes),
-                        _ -> Argon2id.derive(passphrase, salt, cost, bytes))
+                        _ -> compute(passphrase, salt, cost, bytes))
                 .clone();
+    }
+
+    private static byte[] compute(char[] passphrase, byte[] salt, Argon2id.Cost cost, int bytes) {
+        try {
+            Method compute = Argon2id.class.getDeclaredMethod(
+                    "compute", char[].class, byte[].class, Argon2id.Cost.class, int.class);
+            compute.setAccessible(true);
+            return (byte[]) compute.invoke(null, passphrase, salt, cost, bytes);
+        } catch (ReflectiveOperationException e) {
+            throw new LinkageError("Argon2id has failed", e);
+        }
     }
 }

@@ -114,7 +114,7 @@ record CommandErrorPrinter(PrintWriter out, PrintWriter err, boolean json) {
             }
             case ConfigException config -> usage(config.getMessage());
             case FormatException format -> usage(String.valueOf(format.getMessage()));
-            case InputFiles.TooLarge large -> usage(ErrorText.of(large));
+            case InputFiles.Refused input -> usage(ErrorText.of(input));
             case NoSuchFileException file -> failed("There is no file " + file.getFile() + ".");
             case AccessDeniedException denied -> {
                 String why = UnreadableFileExplainer.explain(denied);

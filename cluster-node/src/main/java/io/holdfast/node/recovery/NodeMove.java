@@ -3,6 +3,7 @@ package io.holdfast.node.recovery;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.common.DurableFile;
 import io.holdfast.common.ErrorText;
+import io.holdfast.common.InputFiles;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.api.SitesView;
@@ -29,7 +30,6 @@ import io.holdfast.standard.Mbr;
 import io.holdfast.standard.MbrFormat;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Site;
-import io.holdfast.standard.TextFiles;
 import io.holdfast.standard.Uuid7;
 import io.holdfast.transport.epoch.EpochGuard;
 import io.holdfast.transport.epoch.StaleEpochException;
@@ -111,7 +111,7 @@ final class NodeMove {
         reissueCertificate(PeerIdentity.NODE_ROLE, Optional.of(config.identity()));
         reissueCertificate(PeerIdentity.STORAGE_ROLE, config.storageIdentity());
         reissueCertificate(PeerIdentity.REHEARSAL_ROLE, config.rehearsalIdentity());
-        String sealed = MbrFormat.keys(TextFiles.decode(Files.readAllBytes(config.mbr())))
+        String sealed = MbrFormat.keys(InputFiles.readText(config.mbr()))
                 .map(MbrFormat::keysLine)
                 .orElseThrow();
         DurableFile.writePrivate(
@@ -149,7 +149,7 @@ final class NodeMove {
 
     /** Returns the new {@code node.yml}, after checking that it parses to the new host. */
     private byte[] updatedYaml() throws IOException, ConfigException {
-        byte[] text = utf8(NodeYamlEditor.withHost(TextFiles.decode(Files.readAllBytes(config.file())), host));
+        byte[] text = utf8(NodeYamlEditor.withHost(InputFiles.readText(config.file()), host));
         Path draft = config.file().resolveSibling("node.yml.moving");
         try {
             Files.write(draft, text);

@@ -7,6 +7,7 @@ import io.holdfast.chunk.folder.StoreReader;
 import io.holdfast.common.BindAddressChooser;
 import io.holdfast.common.DurableFile;
 import io.holdfast.common.ErrorText;
+import io.holdfast.common.InputFiles;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.cli.spi.RecoveryReport;
@@ -16,7 +17,6 @@ import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.stores.CatalogLocation;
 import io.holdfast.node.stores.StateBackupFile;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.standard.TextFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -100,9 +100,7 @@ final class OfflineCatalog implements AutoCloseable {
         Path next = Path.of(node.file() + ".moved");
         DurableFile.write(
                 next,
-                NodeYamlEditor.withCatalog(
-                                TextFiles.decode(Files.readAllBytes(node.file())),
-                                new NodeConfig.Catalog(catalog.name(), to))
+                NodeYamlEditor.withCatalog(InputFiles.readText(node.file()), new NodeConfig.Catalog(catalog.name(), to))
                         .getBytes(StandardCharsets.UTF_8));
         try {
             CatalogDatabaseConfig target = CatalogLocation.databaseConfig(NodeConfig.load(next));

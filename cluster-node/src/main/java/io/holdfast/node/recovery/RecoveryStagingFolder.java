@@ -1,6 +1,7 @@
 package io.holdfast.node.recovery;
 
 import io.holdfast.common.DurableFile;
+import io.holdfast.common.InputFiles;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeYamlEditor;
@@ -18,7 +19,6 @@ import io.holdfast.standard.Identifier.Param.KeyValue;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Site;
-import io.holdfast.standard.TextFiles;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -108,7 +108,7 @@ final class RecoveryStagingFolder implements AutoCloseable {
         Path file = new NodeFolderInitializer(mbr, keys.clusterKey(), nodeId, storagePort, self.host())
                 .write(staging, issuer, Optional.empty());
         keys.sealedMemberCa().forSite(site).save(staging);
-        String yaml = TextFiles.decode(Files.readAllBytes(file));
+        String yaml = InputFiles.readText(file);
         List<String> media = devices.stream()
                 .flatMap(device -> deviceAddress(queries, device, site).stream())
                 .distinct()

@@ -1,5 +1,6 @@
 package io.holdfast.node.server;
 
+import io.holdfast.common.InputFiles;
 import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.modeswitch.FailoverProfile;
@@ -18,7 +19,6 @@ import io.holdfast.standard.Mbr;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.ResourceFormat;
 import io.holdfast.standard.Site;
-import io.holdfast.standard.TextFiles;
 import io.holdfast.transport.epoch.EpochGuard;
 import io.holdfast.transport.epoch.MissingEpochException;
 import io.holdfast.transport.tls.RevocationList;
@@ -122,7 +122,7 @@ record NodeStartupFiles(NodeConfig config) {
         if (config.seed().isEmpty()) {
             return List.of();
         }
-        Json json = Json.parse(TextFiles.decode(Files.readAllBytes(config.seed().get())));
+        Json json = Json.parse(InputFiles.readText(config.seed().get()));
         JsonView view = new JsonView(json, "resources");
         List<JsonView> items = json instanceof Json.Arr ? view.list() : view.list("resources");
         return items.stream().map(ResourceFormat::fromJson).toList();

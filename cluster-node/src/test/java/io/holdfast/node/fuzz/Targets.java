@@ -29,6 +29,7 @@ import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.chunk.bucket.BucketSettings;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.chunk.proto.v2.Node;
+import io.holdfast.common.InputFiles;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.alerts.SentAlertsFile;
@@ -80,7 +81,6 @@ import io.holdfast.standard.Retention;
 import io.holdfast.standard.Rights;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
-import io.holdfast.standard.TextFiles;
 import io.holdfast.transport.epoch.EpochGuard;
 import io.holdfast.transport.join.JoinRequest;
 import io.holdfast.transport.join.JoinToken;
@@ -625,7 +625,7 @@ final class Targets {
         file(
                 "hosts-file",
                 Files.writeString(home.resolve("hosts.csv"), "name,source,critical\r\ndb1,\"/a,\"\"b;/c\",true\r\n"),
-                file -> ClientCsvFile.parse("hosts.csv", TextFiles.decode(Files.readAllBytes(file)), _ -> {}),
+                file -> ClientCsvFile.parse("hosts.csv", InputFiles.readText(file), _ -> {}),
                 Set.of(ConfigException.class, IOException.class));
         text("alert-book", SentAlertsFile::parse, "{\"messages\":2,\"open\":{\"no-leader: cluster\":17}}");
         text("alert-hook", AlertSecretCipher.Hook::parse, "https://example.org:8443/a?b=c\nBearer x");

@@ -1,7 +1,7 @@
 package io.holdfast.azure;
 
 import io.holdfast.common.ErrorText;
-import io.holdfast.standard.TextFiles;
+import io.holdfast.common.InputFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -20,7 +20,7 @@ record AzureKey(boolean isSignature, String secret) {
     static AzureKey read(Path file) throws IOException {
         String text;
         try (InputStream in = Files.newInputStream(file)) {
-            text = TextFiles.decode(in.readNBytes(MAX_BYTES)).replaceAll("(?m)^\\h*#.*", "");
+            text = InputFiles.decode(in.readNBytes(MAX_BYTES), file.toString()).replaceAll("(?m)^\\h*#.*", "");
         } catch (IOException e) {
             throw new IOException("the key cannot be read: " + ErrorText.of(e));
         }

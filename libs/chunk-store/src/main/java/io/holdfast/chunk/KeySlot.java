@@ -218,11 +218,6 @@ public final class KeySlot {
      */
     public static byte[] openWithPassphrase(byte[] slot, char[] passphrase, Content content, byte[] subject)
             throws WrongPassphrase {
-        return PassphraseSpellings.open(passphrase, spelling -> openWithSpelling(slot, spelling, content, subject));
-    }
-
-    private static byte[] openWithSpelling(byte[] slot, char[] passphrase, Content content, byte[] subject)
-            throws WrongPassphrase {
         ByteBuffer in = checkHeader(slot, HOLDER_PASSPHRASE, PASSPHRASE_HEADER_BYTES, content, subject);
         byte[] salt = new byte[SALT_BYTES];
         in.get(salt);
@@ -292,7 +287,7 @@ public final class KeySlot {
     }
 
     private static SecretKey passphraseKey(char[] passphrase, byte[] salt, Argon2id.Cost cost) {
-        byte[] derived = PassphraseSpellings.deriveKey(passphrase, salt, cost, 32);
+        byte[] derived = Argon2id.derive(passphrase, salt, cost, 32);
         try {
             return new SecretKeySpec(derived, "AES");
         } finally {

@@ -84,6 +84,12 @@ public record Keyring(
         byte[] seal(char[] secret);
     }
 
+    /** Attempts a decryption with one master secret. */
+    @FunctionalInterface
+    public interface Opener<T, E extends Exception> {
+        T open(char[] secret) throws WrongPassphrase, E;
+    }
+
     /** Creates a cluster's first keyring, protected by its initial passphrase. */
     public static Unlocked create(
             UUID cluster, char[] passphrase, IssuerSealer issuer, Author author, SecureRandom random) {
@@ -128,15 +134,11 @@ public record Keyring(
      * @throws WrongPassphrase when it is none of this keyring's
      */
     public Unlocked unlock(char[] passphrase) throws WrongPassphrase {
-        return PassphraseSpellings.open(passphrase, this::unlockWithSpelling);
-    }
-
-    private Unlocked unlockWithSpelling(char[] spelling) throws WrongPassphrase {
         UUID id = secrets.getFirst().id();
         for (Map.Entry<String, Passphrase> named : passphrases.entrySet()) {
             Plain current;
             try {
-                current = Plain.open(id, named.getValue().slot(), spelling);
+                current = Plain.open(id, named.getValue().slot(), passphrase);
             } catch (WrongPassphrase e) {
                 continue;
             }
@@ -307,7 +309,7 @@ public record Keyring(
         }
 
         /** Opens something with whichever master secret fits. */
-        public <T, E extends Exception> T open(PassphraseSpellings.Opener<T, E> opener) throws WrongPassphrase, E {
+        public <T, E extends Exception> T open(Opener<T, E> opener) throws WrongPassphrase, E {
             for (Plain plain : secrets) {
                 char[] secret = plain.chars();
                 try {

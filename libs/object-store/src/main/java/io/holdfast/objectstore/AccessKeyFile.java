@@ -2,8 +2,10 @@ package io.holdfast.objectstore;
 
 import de.siegmar.fastcsv.reader.CsvParseException;
 import de.siegmar.fastcsv.reader.CsvReader;
+import io.holdfast.common.InputFiles;
+import io.holdfast.standard.FormatException;
+import io.holdfast.standard.Json;
 import io.holdfast.standard.Letters;
-import io.holdfast.standard.TextFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -11,6 +13,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
@@ -25,12 +28,8 @@ import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
  */
 record AccessKeyFile(Path file) implements AwsCredentialsProvider {
     private static final int MAX_BYTES = 16 << 10;
-    private static final String QUOTED_VALUE_REGEX = "\"[^\"\\s]*\"|'[^'\\s]*'|[“‘]\\S*[”’]";
-    private static final Pattern ASSIGNMENT_PATTERN =
-            Pattern.compile("(?im)^\\h*+(?:export\\h+|set\\h+|\\$env:)?([a-z][a-z_ ]*+)\\h*[=:]\\h*+(?:("
-                    + QUOTED_VALUE_REGEX
-                    + ");?|([!-~]+))(?:\\h+[#;].*|\\h*)$");
-    private static final Pattern JSON_FIELD_PATTERN = Pattern.compile("\"(\\w+)\"\\s*:\\s*\"([^\"\\\\]*)\"");
+    private static final Pattern ASSIGNMENT_PATTERN = Pattern.compile(
+            "(?im)^\\h*+(?:export\\h+)?([a-z][a-z_ ]*+)\\h*[=:]\\h*+(?:(\"[^\"\\s]*\"|'[^'\\s]*');?|([!-~]+))(?:\\h+[#;].*|\\h*)$");
 
     /** @param name normalized to lower-case letters only */
     private record Field(String name, String value) {
@@ -50,7 +49,8 @@ record AccessKeyFile(Path file) implements AwsCredentialsProvider {
     public AwsCredentials resolveCredentials() {
         List<Field> fields;
         try (InputStream in = Files.newInputStream(file)) {
-            fields = parseFields(TextFiles.decode(in.readNBytes(MAX_BYTES)).strip());
+            fields = parseFields(
+                    InputFiles.decode(in.readNBytes(MAX_BYTES), "it").strip());
         } catch (IOException e) {
             throw new Unreadable(file, S3ErrorMessages.explainFileError(e));
         }
@@ -80,11 +80,11 @@ record AccessKeyFile(Path file) implements AwsCredentialsProvider {
 
     private static List<Field> parseFields(String text) throws IOException {
         if (text.startsWith("{")) {
-            return JSON_FIELD_PATTERN
-                    .matcher(text)
-                    .results()
-                    .map(one -> new Field(one.group(1), one.group(2)))
-                    .toList();
+            try {
+                return jsonFields("", Json.parse(text)).toList();
+            } catch (FormatException _) {
+                return List.of(); // its message quotes the key
+            }
         }
         List<Field> lines = ASSIGNMENT_PATTERN
                 .matcher(text)
@@ -92,6 +92,16 @@ record AccessKeyFile(Path file) implements AwsCredentialsProvider {
                 .map(AccessKeyFile::field)
                 .toList();
         return lines.isEmpty() ? parseCsv(text) : lines;
+    }
+
+    private static Stream<Field> jsonFields(String name, Json value) {
+        return switch (value) {
+            case Json.Str(String text) -> Stream.of(new Field(name, text));
+            case Json.Obj(var fields) ->
+                fields.entrySet().stream().flatMap(one -> jsonFields(one.getKey(), one.getValue()));
+            case Json.Arr(var items) -> items.stream().flatMap(item -> jsonFields(name, item));
+            default -> Stream.empty();
+        };
     }
 
     private static Field field(MatchResult line) {

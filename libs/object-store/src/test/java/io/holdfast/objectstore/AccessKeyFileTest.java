@@ -33,8 +33,6 @@ class AccessKeyFileTest {
                 "[default]\r\naws_access_key_id=%s\r\naws_secret_access_key = %s\r\naccess_key = other",
                 "# aws_access_key_id = old\raws_access_key_id = %s  # büro\raws_secret_access_key = %s ; new",
                 "export AWS_ACCESS_KEY_ID=\"%s\";\nexport AWS_SECRET_ACCESS_KEY='%s'\nexport AWS_SESSION_TOKEN=\"\"",
-                "SET AWS_ACCESS_KEY_ID=%s\n$Env:AWS_SECRET_ACCESS_KEY=\"%s\"",
-                "aws_access_key_id: %s\naws_secret_access_key:\u00a0“%s”",
                 "[remote]\ntype = s3\naccess_key_id = %s\nsecret_access_key = %s",
                 "Key name: backups\nKey ID:   %s\nSecret key:   %s",
                 "{\"url\":\"http://s3\",\"accessKey\":\"%s\",\"secretKey\":\"%s\",\"api\":\"s3v4\"}",
@@ -56,6 +54,18 @@ class AccessKeyFileTest {
     void anUnquotedValueKeepsAllItsSigns() throws IOException {
         assertThat(read("aws_access_key_id=#a\naws_secret_access_key=\"b'c;\naws_session_token=t,", UTF_8))
                 .isEqualTo(AwsSessionCredentials.create("#a", "\"b'c;", "t,"));
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "aws_access_key_id = a\naws_secret_access_key = “%s”",
+                "{\"accessKey\": \"a\", \"secretKey\": %s}"
+            })
+    void anotherSyntaxIsRefusedWithoutBeingQuoted(String form) {
+        assertThatThrownBy(() -> read(form.formatted(SECRET), UTF_8))
+                .hasMessageContaining("it needs the lines")
+                .hasMessageNotContaining(SECRET);
     }
 
     @Test

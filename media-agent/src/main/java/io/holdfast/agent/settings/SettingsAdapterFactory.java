@@ -1,10 +1,10 @@
 package io.holdfast.agent.settings;
 
+import io.holdfast.common.InputFiles;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.standard.TagRule;
-import io.holdfast.standard.TextFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -73,7 +73,7 @@ public final class SettingsAdapterFactory {
 
     private static String readText(Path file) throws IOException {
         try (InputStream in = Files.newInputStream(file)) {
-            return TextFiles.decode(in.readNBytes(MAX_BYTES));
+            return InputFiles.decode(in.readNBytes(MAX_BYTES), file.toString());
         }
     }
 
@@ -145,7 +145,11 @@ public final class SettingsAdapterFactory {
         return () -> {
             // Tags are public, so a symlink must not trick root into reading a secret file.
             try (InputStream in = Files.newInputStream(file, LinkOption.NOFOLLOW_LINKS)) {
-                return TextFiles.firstLine(in.readNBytes(1024)).strip();
+                return InputFiles.readText(in, file.toString())
+                        .lines()
+                        .findFirst()
+                        .orElse("")
+                        .strip();
             }
         };
     }

@@ -416,7 +416,7 @@ class MariaDbIT extends DatabaseServers {
     }
 
     @Test
-    void aQuotedPasswordIsReadAsInMyCnfOrElseLiterally() throws Exception {
+    void aQuotedPasswordIsReadAsInMyCnf() throws Exception {
         maria("", "CREATE DATABASE club; CREATE USER dumper@localhost; GRANT ALL ON *.* TO dumper@localhost");
         client.sh("""
                 umask 077; cat agent/databases/mariadb.conf - >agent/databases/mariadb@club.conf <<'END'
@@ -427,10 +427,8 @@ class MariaDbIT extends DatabaseServers {
                 password = "a #\\sb" # ours
                 END
                 """);
-        for (String password : List.of("a # b", "\"a #\\\\sb\" # ours")) {
-            maria("", "ALTER USER dumper@localhost IDENTIFIED BY '" + password + "'");
-            client.backup("mariadb://club?server:club").complete();
-        }
+        maria("", "ALTER USER dumper@localhost IDENTIFIED BY 'a # b'");
+        client.backup("mariadb://club?server:club").complete();
 
         client.sh("echo '[mysqld]' >>agent/databases/mariadb@club.conf");
         assertThat(failed(client.backup("mariadb://club?server:club").run())).contains("[mysqld]");

@@ -144,6 +144,8 @@ class FolderSettingsAdapterTest {
                 .hasMessageContainingAll("There is no " + file, "keys folder")
                 .hasMessageNotContaining("\"");
         Files.write(file, "{\"folder\": \"/srv/Büro\", \"tag\": \"t\"}".getBytes(Charset.forName("windows-1252")));
+        assertThatThrownBy(() -> SettingsAdapterFactory.load(file)).hasMessageContaining(file + " is not UTF-8");
+        Files.writeString(file, "{\"folder\": \"/srv/Büro\", \"tag\": \"t\"}");
         assertThat(SettingsAdapterFactory.load(file)).isInstanceOf(FolderSettingsAdapter.class);
 
         for (String wrong : List.of(

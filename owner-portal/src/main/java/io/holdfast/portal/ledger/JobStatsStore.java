@@ -5,7 +5,6 @@ import io.holdfast.common.InputFiles;
 import io.holdfast.common.MariaDbUrls;
 import io.holdfast.common.config.PortalConfig;
 import io.holdfast.node.api.FeedApi;
-import io.holdfast.standard.TextFiles;
 import io.micronaut.context.ApplicationContext;
 import io.micronaut.data.connection.jdbc.advice.DelegatingDataSource;
 import io.micronaut.transaction.SynchronousTransactionManager;
@@ -68,7 +67,7 @@ public final class JobStatsStore implements AutoCloseable {
                     "mariadb",
                     MariaDbUrls.withoutTlsOnLoopback(server.url()),
                     server.user(),
-                    TextFiles.firstLine(InputFiles.read(server.passwordFile())));
+                    InputFiles.readFirstLine(server.passwordFile()));
         } catch (FileSystemException e) {
             throw new IOException(
                     "The portal cannot read %s. Write the password of its database there"

@@ -1,6 +1,7 @@
 package io.holdfast.node.cli.access;
 
 import com.google.common.base.Suppliers;
+import io.holdfast.common.InputFiles;
 import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.node.api.AccountView;
 import io.holdfast.node.api.ApiException;
@@ -20,7 +21,6 @@ import io.holdfast.node.init.UserAccount;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Rights;
-import io.holdfast.standard.TextFiles;
 import io.holdfast.transport.auth.CertificateAuthority;
 import io.holdfast.transport.join.JoinToken;
 import io.holdfast.transport.pki.EcKeys;
@@ -30,7 +30,6 @@ import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.Revocation;
 import io.holdfast.transport.tls.RevocationLookup;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
@@ -329,9 +328,7 @@ public final class AccountSupport {
         if (!Files.exists(file)) {
             throw CliException.usage("There is no file " + file + ".", "Write one whose first line is the secret.");
         }
-        try (InputStream in = Files.newInputStream(file)) {
-            return TextFiles.firstLine(in.readNBytes(4096));
-        }
+        return InputFiles.readFirstLine(file);
     }
 
     static int printList(String kind, List<AccountView> accounts, CommandOutput output) {

@@ -11,7 +11,6 @@ import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.init.OperatorContext;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.MbrFormat;
-import io.holdfast.standard.TextFiles;
 import io.holdfast.transport.auth.CertificateAuthority;
 import io.holdfast.transport.tls.PeerIdentity;
 import io.holdfast.transport.tls.TlsMaterial;
@@ -50,7 +49,7 @@ public record EmergencyAccess(NodeConfig node, Path home, CertificateAuthority m
     /** Connects to the cluster in the node's MBR as operator {@code passphrase@NODE}, whose key exists only in memory. */
     public ClusterClient connect(Consumer<String> notes) throws IOException, CertificateException {
         Mbr mbr = MbrFormat.parse(
-                TextFiles.decode(InputFiles.read(node.mbr())),
+                InputFiles.readText(node.mbr()),
                 ClusterFolderLayout.readPublicKey(node.identity().resolve("cluster-pub.pem")));
         String name = "passphrase@" + node.node();
         List<OperatorContext.Node> nodes = OperatorContext.nodesOf(mbr);

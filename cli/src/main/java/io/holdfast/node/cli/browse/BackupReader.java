@@ -199,7 +199,7 @@ final class BackupReader implements Closeable {
                 throw CliException.failed(
                         "The passphrase does not open the backups of client %s; nothing was read."
                                 .formatted(header.record().clientName()),
-                        "Use a current passphrase of the cluster.");
+                        PassphraseReader.CURRENT_ADVICE);
             }
             recoveryKeysByDomain.put(header.domain(), key);
         }

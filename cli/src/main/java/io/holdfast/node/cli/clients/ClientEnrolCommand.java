@@ -24,7 +24,6 @@ import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
-import io.holdfast.standard.TextFiles;
 import io.holdfast.transport.tls.RevocationLookup;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -156,7 +155,7 @@ final class ClientEnrolCommand extends ApiCommand {
                     "--from cannot be combined with CLIENT, --dr-address or --folder.",
                     "Use those for one client at a time.");
         }
-        List<String> names = TextFiles.decode(InputFiles.readOrStandardInput(file))
+        List<String> names = InputFiles.readTextOrStandardInput(file)
                 .lines()
                 .map(String::strip)
                 .filter(line -> !line.isEmpty())

@@ -32,7 +32,6 @@ import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
-import io.holdfast.standard.TextFiles;
 import io.holdfast.transport.pki.Pem;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -98,7 +97,8 @@ final class ClientImport {
     }
 
     int run(Path file) throws IOException, ConfigException {
-        List<ResourceYamlFile.Entry> rows = ClientCsvFile.parse(file.toString(), read(file), output::note);
+        List<ResourceYamlFile.Entry> rows =
+                ClientCsvFile.parse(file.toString(), InputFiles.readTextOrStandardInput(file), output::note);
         new ResourceYamlFile(rows).warnings(file.toString()).forEach(output::note);
         List<ResourceView> resources = cluster.read(api -> api.resources(null));
         List<ResourceView> clients = findNewClients(file, rows, resources);
@@ -170,12 +170,6 @@ final class ClientImport {
 
     private String describeAdded() {
         return Counts.of(result.added().size(), "client is", "clients are") + " added";
-    }
-
-    private String read(Path file) throws IOException {
-        byte[] bytes = InputFiles.readOrStandardInput(file);
-        TextFiles.encodingWarning(file.toString(), bytes).ifPresent(output::note);
-        return TextFiles.decode(bytes);
     }
 
     private Map<String, String> fieldsWithDefaults(ResourceYamlFile.Entry row) {

@@ -16,9 +16,7 @@ import io.holdfast.standard.Mbr;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Site;
-import io.holdfast.standard.TextFiles;
 import io.holdfast.standard.TimeSpan;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -202,15 +200,6 @@ public final class InitCommand implements Callable<Integer> {
                                 : Optional.empty());
         Duration locked = parseLock();
         char[] passphrase = PassphraseReader.read(passphraseFile, true);
-        if (passphraseFile != null
-                && TextFiles.encodingWarning("", Files.readAllBytes(passphraseFile))
-                        .isPresent()) {
-            spec.commandLine()
-                    .getErr()
-                    .println(
-                            passphraseFile
-                                    + " is not UTF-8 and was read as Windows-1252 (Western European). Keep this file until 'holdfast key check' has accepted the typed passphrase.");
-        }
         ClusterFolderCreator init = new ClusterFolderCreator(InstantSource.system(), new SecureRandom());
         init.lockBackupsFor(locked);
         AccountToken first = init.inviteFirstUser();

@@ -13,6 +13,7 @@ import io.holdfast.node.cli.support.ConfirmationOptions;
 import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.JsonOption;
 import io.holdfast.node.cli.support.Passphrase;
+import io.holdfast.node.cli.support.PassphraseReader;
 import io.holdfast.node.config.MbrNodeBootstrap;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeStoreBinding;
@@ -21,7 +22,6 @@ import io.holdfast.node.init.StoreKeysFile;
 import io.holdfast.node.init.UnlockedMbr;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
-import io.holdfast.standard.TextFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -110,7 +110,7 @@ public final class RecoveryCommands {
             if (mbrFile != null) {
                 UnlockedMbr.requireKeys(mbrFile);
                 from = mbrFile;
-                text = TextFiles.decode(InputFiles.read(mbrFile));
+                text = InputFiles.readText(mbrFile);
             } else if (store != null) {
                 from = StoreKeysFile.copyPaths(store).getFirst();
                 text = readMbrFromStore(store);
@@ -128,7 +128,8 @@ public final class RecoveryCommands {
             } catch (WrongPassphrase e) {
                 throw CliException.failed(
                         "The passphrase does not open the keys in " + from + "; nothing was done.",
-                        "An MBR opens with the passphrases that the cluster had when it was copied. Use one of those, or a newer copy. A store carries one: --store DIR, without --mbr.");
+                        "An MBR opens with the passphrases that the cluster had when it was copied. Use one of those, or a newer copy. A store carries one: --store DIR, without --mbr."
+                                + PassphraseReader.RAW_ADVICE);
             }
         }
 
@@ -283,7 +284,7 @@ public final class RecoveryCommands {
                         "Run this on the node's machine, or name its node.yml with --config. If its folder is lost: holdfast recover --help");
             }
             UnlockedMbr.requireKeys(config.mbr());
-            String text = TextFiles.decode(InputFiles.read(config.mbr()));
+            String text = InputFiles.readText(config.mbr());
             try (UnlockedMbr mbr = MbrOptions.unlock(text, config.mbr(), passphraseFile)) {
                 runner.moveNode(mbr, config, to, report);
             }

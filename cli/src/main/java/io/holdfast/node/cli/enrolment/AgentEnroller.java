@@ -10,6 +10,7 @@ import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.DomainKeySupport;
 import io.holdfast.node.cli.support.Passphrase;
+import io.holdfast.node.cli.support.PassphraseReader;
 import io.holdfast.node.cli.support.RevokeSupport;
 import io.holdfast.node.init.AgentFolderCreator;
 import io.holdfast.node.init.DomainEnrolmentKey;
@@ -65,7 +66,7 @@ public final class AgentEnroller {
             throw CliException.failed(
                     "The passphrase does not open domain key %s; no client was added or moved."
                             .formatted(domainKey.name()),
-                    "Use a current passphrase of the cluster.");
+                    PassphraseReader.CURRENT_ADVICE);
         }
     }
 

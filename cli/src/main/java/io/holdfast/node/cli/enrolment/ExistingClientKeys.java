@@ -7,6 +7,7 @@ import io.holdfast.node.api.Requests;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.DomainKeySupport;
+import io.holdfast.node.cli.support.PassphraseReader;
 import io.holdfast.node.init.AgentPublicKey;
 import io.holdfast.node.init.DedupDomainMoveFields;
 import io.holdfast.node.init.DomainEnrolmentKey;
@@ -91,7 +92,7 @@ public final class ExistingClientKeys {
             } catch (WrongPassphrase e) {
                 throw CliException.failed(
                         "The passphrase does not open domain key %s; %s.".formatted(domain.name(), consequence),
-                        "Use a current passphrase of the cluster.");
+                        PassphraseReader.CURRENT_ADVICE);
             }
         }
         return keys;

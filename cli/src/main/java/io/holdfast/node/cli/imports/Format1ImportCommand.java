@@ -1,6 +1,5 @@
 package io.holdfast.node.cli.imports;
 
-import io.holdfast.chunk.PassphraseSpellings;
 import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.importers.format1.Format1Cluster;
 import io.holdfast.node.cli.support.CliException;
@@ -88,11 +87,11 @@ final class Format1ImportCommand extends ImportCommand.Base {
         char[] passphrase =
                 oldPassphraseFile == null ? currentPassphrase.clone() : PassphraseReader.read(oldPassphraseFile, false);
         try {
-            return PassphraseSpellings.open(passphrase, old::backups);
+            return old.backups(passphrase);
         } catch (WrongPassphrase e) {
             throw CliException.failed(
                     "The passphrase does not open the cluster in %s; nothing was imported.".formatted(folder),
-                    "Give its own with --old-passphrase-file.");
+                    "Give its own with --old-passphrase-file raw:FILE.");
         } finally {
             Arrays.fill(passphrase, '\0');
         }

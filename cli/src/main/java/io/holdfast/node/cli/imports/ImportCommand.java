@@ -16,7 +16,6 @@ import io.holdfast.node.cli.support.ResourceLookup;
 import io.holdfast.node.cli.support.Terminal;
 import io.holdfast.node.cli.support.TimeOptions;
 import io.holdfast.standard.Resource;
-import io.holdfast.standard.TextFiles;
 import io.holdfast.transport.tls.CertifiedRights;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -149,7 +148,7 @@ public final class ImportCommand {
          */
         final Map<String, String> passwordEnvironment(String variable, String prefix) throws IOException {
             if (passwordFile != null) {
-                return Map.of(variable, TextFiles.firstLine(InputFiles.read(passwordFile)));
+                return Map.of(variable, InputFiles.readFirstLine(passwordFile));
             }
             if (System.getenv().keySet().stream().anyMatch(name -> name.startsWith(prefix))) {
                 return Map.of();

@@ -20,7 +20,6 @@ import io.holdfast.standard.Identifier;
 import io.holdfast.standard.ReplicationResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
-import io.holdfast.standard.TextFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -166,13 +165,13 @@ public final class JobIdentifierCommand {
                 throw CliException.usage(
                         "There is no file of rows " + file + ".", "Each line: LOCAL[:port] REMOTE[:port].");
             }
-            if (TextFiles.decode(InputFiles.read(file)).stripLeading().startsWith("{")) {
+            if (InputFiles.readText(file).stripLeading().startsWith("{")) {
                 List<Resource> resources = ResourceSeedFile.read(file);
                 return AddressMap.of(resources);
             }
             List<ReplicationResource> parsed = new ArrayList<>();
             int number = 0;
-            for (String line : TextFiles.decode(InputFiles.read(file)).lines().toList()) {
+            for (String line : InputFiles.readText(file).lines().toList()) {
                 number++;
                 String row = line.strip();
                 if (row.isEmpty() || row.startsWith("#")) {

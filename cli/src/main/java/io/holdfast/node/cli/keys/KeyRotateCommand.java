@@ -250,7 +250,8 @@ final class KeyRotateCommand extends ApiCommand {
         } catch (WrongPassphrase e) {
             throw CliException.failed(
                     "The passphrase does not open the root CA in %s; nothing was changed.".formatted(folder),
-                    "Give the passphrase from when it went offline with --root-passphrase-file.");
+                    "Give the passphrase from when it went offline with --root-passphrase-file."
+                            + PassphraseReader.RAW_ADVICE);
         } finally {
             Arrays.fill(passphrase, '\0');
         }

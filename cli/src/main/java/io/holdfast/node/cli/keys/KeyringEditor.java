@@ -12,6 +12,7 @@ import io.holdfast.node.cli.support.DomainKeySupport;
 import io.holdfast.node.cli.support.JobCommandSupport;
 import io.holdfast.node.cli.support.MemberCaOptions;
 import io.holdfast.node.cli.support.OperatorKeyringFiles;
+import io.holdfast.node.cli.support.PassphraseReader;
 import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.init.DomainKeyOpener;
@@ -82,7 +83,8 @@ final class KeyringEditor {
         } catch (WrongPassphrase e) {
             throw CliException.failed(
                     "The passphrase is none of the cluster's; nothing was changed.",
-                    "If a change was interrupted, it may have been made: try the new passphrase.");
+                    "If a change was interrupted, it may have been made: try the new passphrase."
+                            + PassphraseReader.RAW_ADVICE);
         }
         memberCa = MemberCaOptions.open(ClusterFolderLayout.memberCaFolder(home), passphrase);
         keyring = found.orElseGet(() -> Keyring.create(

@@ -20,7 +20,6 @@ import io.holdfast.node.cli.support.JsonOption;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.standard.Resource;
-import io.holdfast.standard.TextFiles;
 import io.holdfast.transport.join.JoinToken;
 import io.holdfast.transport.pki.Pem;
 import java.io.BufferedOutputStream;
@@ -87,7 +86,7 @@ final class VendorCommands {
             Path path = Objects.requireNonNull(file);
             String vendor = requireValidName(
                     name != null ? name : String.valueOf(path.getFileName()).replaceFirst("\\..*", ""));
-            List<PublicKey> keys = publicKeys(path, TextFiles.decode(InputFiles.read(path)));
+            List<PublicKey> keys = publicKeys(path, InputFiles.readText(path));
             MethodStatementClient repository = new MethodStatementClient(cluster);
             boolean drops = !keys.containsAll(repository.trustedKeys(vendor));
             Saved<VendorTrustStatement> saved = repository.trust(vendor, keys);
@@ -191,7 +190,8 @@ final class VendorCommands {
         @Override
         public Integer call() throws IOException {
             byte[] saved = InputFiles.read(dir.resolve(PackageManifest.FILE_NAME));
-            String text = TextFiles.decode(saved);
+            String text = InputFiles.decode(
+                    saved, dir.resolve(PackageManifest.FILE_NAME).toString());
             if (!text.lines()
                     .toList()
                     .equals(new String(saved, StandardCharsets.UTF_8).lines().toList())) {

@@ -1,6 +1,6 @@
 package io.holdfast.node.cli.monitoring;
 
-import io.holdfast.chunk.KeySlot;
+import io.holdfast.common.InputFiles;
 import io.holdfast.node.api.AlertApi;
 import io.holdfast.node.api.CertificateView;
 import io.holdfast.node.api.ResourceView;
@@ -16,11 +16,9 @@ import io.holdfast.node.resourcefile.ApplyPlan;
 import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.standard.AlertResource;
 import io.holdfast.standard.Resource;
-import io.holdfast.standard.TextFiles;
 import io.holdfast.transport.pki.Pem;
 import io.holdfast.transport.tls.PeerIdentity;
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.PublicKey;
@@ -178,10 +176,7 @@ public final class AlertCommand {
                 throw CliException.usage(
                         "The file given with --secret-file cannot be read.", "Write the " + what + " into one.");
             }
-            try (InputStream in = Files.newInputStream(file)) {
-                return TextFiles.decode(in.readNBytes(8 * KeySlot.MAX_SECRET_BYTES))
-                        .replaceFirst("[\r\n]+$", "");
-            }
+            return InputFiles.readText(file).replaceFirst("\n+$", "");
         }
 
         /** Returns the public keys of the reachable nodes by node id, after verifying their certificates. */

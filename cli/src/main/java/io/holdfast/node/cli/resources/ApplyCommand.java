@@ -32,7 +32,6 @@ import io.holdfast.node.resourcefile.ApplyPlan.Verb;
 import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.node.resourcefile.ResourceYamlFile;
 import io.holdfast.standard.Site;
-import io.holdfast.standard.TextFiles;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -143,9 +142,7 @@ public final class ApplyCommand extends ApiCommand {
     public int run(ClusterClient cluster, CommandOutput output) throws Exception {
         checkOptions();
         String name = file.toString().equals("-") ? "standard input" : file.toString();
-        byte[] bytes = InputFiles.readOrStandardInput(file);
-        TextFiles.encodingWarning(name, bytes).ifPresent(output::note);
-        ResourceYamlFile parsed = ResourceYamlFile.parse(name, TextFiles.decode(bytes));
+        ResourceYamlFile parsed = ResourceYamlFile.parse(name, InputFiles.readTextOrStandardInput(file));
         parsed.warnings(name).forEach(output::note);
         List<ResourceView> current = cluster.read(api -> api.resources(null));
         ApplyPlan plan = ApplyPlan.of(

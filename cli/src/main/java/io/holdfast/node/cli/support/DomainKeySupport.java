@@ -33,7 +33,7 @@ public final class DomainKeySupport {
         } catch (WrongPassphrase e) {
             throw CliException.failed(
                     "The passphrase does not open key " + key.name() + "; nothing was changed.",
-                    "Use a current passphrase of the cluster.");
+                    PassphraseReader.CURRENT_ADVICE);
         }
     }
 

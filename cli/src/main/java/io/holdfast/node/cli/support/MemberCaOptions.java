@@ -64,7 +64,7 @@ public final class MemberCaOptions {
         } catch (WrongPassphrase e) {
             throw CliException.failed(
                     "The passphrase does not open the issuer in " + folder + "; nothing was done.",
-                    "Use a current passphrase of the cluster.");
+                    PassphraseReader.CURRENT_ADVICE);
         }
     }
 }

@@ -21,7 +21,6 @@ import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.MbrFormat;
 import io.holdfast.standard.Resource;
-import io.holdfast.standard.TextFiles;
 import io.holdfast.transport.auth.CertificateAuthority;
 import io.holdfast.transport.auth.EncryptedKeyFile;
 import io.holdfast.transport.pki.Pem;
@@ -89,9 +88,7 @@ public final class OperatorKeyringFiles {
     }
 
     private static Optional<Keyring> keyringIn(Path file) throws IOException {
-        return Files.isRegularFile(file)
-                ? EncryptedKeyFile.keyring(TextFiles.decode(InputFiles.read(file)))
-                : Optional.empty();
+        return Files.isRegularFile(file) ? EncryptedKeyFile.keyring(InputFiles.readText(file)) : Optional.empty();
     }
 
     private static void updateRootKey(Path home, Keyring next) throws IOException {
@@ -111,14 +108,12 @@ public final class OperatorKeyringFiles {
 
     private static Optional<MbrRecoveryKeys> mbrKeys(Path home) throws IOException {
         Path file = home.resolve(MBR_FILE);
-        return Files.isRegularFile(file)
-                ? MbrRecoveryKeys.fromMbrText(TextFiles.decode(InputFiles.read(file)))
-                : Optional.empty();
+        return Files.isRegularFile(file) ? MbrRecoveryKeys.fromMbrText(InputFiles.readText(file)) : Optional.empty();
     }
 
     private static void writeMbrKeys(Path home, MbrRecoveryKeys next) throws IOException {
         Path file = home.resolve(MBR_FILE);
-        String text = TextFiles.decode(InputFiles.read(file));
+        String text = InputFiles.readText(file);
         String line = MbrFormat.keysLine(
                 MbrRecoveryKeys.fromMbrText(text).orElseThrow().toJson());
         DurableFile.writePrivate(

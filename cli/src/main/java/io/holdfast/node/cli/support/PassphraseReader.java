@@ -1,19 +1,14 @@
 package io.holdfast.node.cli.support;
 
-import io.holdfast.chunk.PassphraseSpellings;
+import io.holdfast.common.InputFiles;
 import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.standard.Letters;
-import io.holdfast.standard.TextFiles;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.text.Normalizer;
 import java.util.Arrays;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Reads passphrases from a file or a prompt, never from a command line. */
@@ -21,10 +16,23 @@ public final class PassphraseReader {
     private static final int MIN_CHARS = 8;
     private static final long MAX_BYTES = 4096;
 
+    /**
+     * Before a file's name: read it as release 0.2 did, as UTF-8 with any byte order mark, trailing spaces and undecodable
+     * bytes. Keys that were sealed that way open with no other spelling, until {@code key passwd} has sealed them again.
+     */
+    private static final String RAW_PREFIX = "raw:";
+
+    /** Ends the advice for a passphrase that opens nothing. */
+    public static final String RAW_ADVICE =
+            " If it was set from a file before release 0.3, name that file as raw:FILE.";
+
+    /** The advice for a wrong passphrase. */
+    public static final String CURRENT_ADVICE = "Use a current passphrase of the cluster." + RAW_ADVICE;
+
     private PassphraseReader() {}
 
     /**
-     * Reads a passphrase from a file's first line or a prompt, with its {@link PassphraseSpellings}. The caller wipes it.
+     * Reads a passphrase from a file's first line or a prompt. The caller wipes it.
      *
      * @param isNew whether the passphrase is for a new cluster
      */
@@ -38,42 +46,30 @@ public final class PassphraseReader {
     }
 
     public static char[] read(@Nullable Path file, boolean isNew, String question, String option) throws IOException {
-        byte[] bytes = file == null
-                ? new String(prompt(isNew, question, option)).getBytes(StandardCharsets.UTF_8)
-                : readFile(file);
-        String line = TextFiles.firstLine(bytes);
-        String legacy = firstLineAsUtf8(bytes);
-        Arrays.fill(bytes, (byte) 0);
-        if (line.length() < MIN_CHARS && (isNew || legacy.length() < MIN_CHARS)) {
+        boolean isRaw = !isNew && file != null && file.toString().startsWith(RAW_PREFIX);
+        String line = file == null ? new String(prompt(isNew, question, option)) : readFirstLine(file, isRaw);
+        if (line.length() < MIN_CHARS) {
             throw CliException.usage(
                     "The passphrase has fewer than " + MIN_CHARS + " characters.",
-                    isNew ? "Choose a longer one: it opens every backup." : "Use a current passphrase of the cluster.");
+                    isNew ? "Choose a longer one: it opens every backup." : CURRENT_ADVICE);
         }
         String visible = Letters.normal(line, Normalizer.Form.NFC).stripTrailing();
-        return Stream.concat(
-                        Stream.of(visible.length() < MIN_CHARS ? line : visible, line, legacy), notepadSpellings(line))
-                .distinct()
-                .collect(Collectors.joining("\n"))
-                .toCharArray();
+        return (isRaw || visible.length() < MIN_CHARS ? line : visible).toCharArray();
     }
 
-    /** Returns how release 0.2 decoded this text from each of Notepad's usual encodings, so that typing it opens such a cluster. */
-    private static Stream<String> notepadSpellings(String text) {
-        return Stream.of(
-                        ("\uFEFF" + text).getBytes(StandardCharsets.UTF_8),
-                        ("\uFEFF" + text).getBytes(StandardCharsets.UTF_16LE),
-                        text.getBytes(Charset.forName("windows-1252")))
-                .map(PassphraseReader::firstLineAsUtf8);
-    }
-
-    /** Decodes a passphrase file as release 0.2 did. */
-    private static String firstLineAsUtf8(byte[] bytes) {
-        return StandardCharsets.UTF_8
-                .decode(ByteBuffer.wrap(bytes))
-                .toString()
-                .lines()
-                .findFirst()
-                .orElse("");
+    private static String readFirstLine(Path name, boolean isRaw) throws IOException {
+        Path file = isRaw ? Path.of(name.toString().substring(RAW_PREFIX.length())) : name;
+        byte[] bytes = readFile(file);
+        try {
+            String text = isRaw ? new String(bytes, StandardCharsets.UTF_8) : InputFiles.decode(bytes, file.toString());
+            return text.lines().findFirst().orElse("");
+        } catch (InputFiles.Refused _) {
+            throw CliException.usage(
+                    "Passphrase file " + file + " is not UTF-8 text.",
+                    "Keep it, and save a copy as UTF-8." + RAW_ADVICE);
+        } finally {
+            Arrays.fill(bytes, (byte) 0);
+        }
     }
 
     private static byte[] readFile(Path file) throws IOException {

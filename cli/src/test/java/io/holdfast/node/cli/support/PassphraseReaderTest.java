@@ -3,17 +3,17 @@ package io.holdfast.node.cli.support;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.holdfast.chunk.KeySlot;
-import io.holdfast.chunk.PassphraseSpellings;
+import io.holdfast.chunk.Keyring;
 import io.holdfast.chunk.WrongPassphrase;
+import io.holdfast.standard.Epoch;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.util.ArrayList;
-import java.util.List;
+import java.time.Instant;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,49 +31,48 @@ class PassphraseReaderTest {
         return PassphraseReader.read(Files.write(folder.resolve("p"), text.getBytes(Charset.forName(charset))), false);
     }
 
-    private static List<String> spellings(char[] passphrase) {
-        return new String(passphrase).lines().toList();
-    }
-
     @ParameterizedTest
-    @CsvSource({"UTF-8,true", "UTF-16LE,true", "UTF-16BE,true", "UTF-16LE,false", "ISO-8859-1,false"})
-    void sealsWithTheWordsAndStillOpensWhatTheFileSealedBefore(String charset, boolean bom) throws IOException {
-        char[] passphrase = read((bom ? "\uFEFF" : "") + WORDS + "\r\n", charset);
-        String before = new String(Files.readAllBytes(folder.resolve("p")), StandardCharsets.UTF_8)
-                .lines()
-                .findFirst()
-                .orElseThrow();
-        assertThat(spellings(passphrase)).startsWith(WORDS).contains(before);
+    @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
+    void aByteOrderMarkAndTheLineEndDoNotCount(String charset) throws IOException {
+        assertThat(new String(read("\uFEFF" + WORDS + "\r\n", charset))).isEqualTo(WORDS);
     }
 
     @ParameterizedTest
     @ValueSource(strings = {WORDS + " ", "gru\u0308ne Wiese 77"})
     void invisibleDifferencesDoNotCount(String line) throws IOException {
-        assertThat(spellings(read(line, "UTF-8"))).startsWith(WORDS, line);
+        assertThat(new String(read(line, "UTF-8"))).isEqualTo(WORDS);
     }
 
-    @Test
-    void otherLettersAreAnotherPassphrase() throws IOException {
-        char[] other = read("gräne Wiese 77", "ISO-8859-1");
-        List<String> tried = new ArrayList<>();
-        assertThatThrownBy(() -> PassphraseSpellings.open(other, spelling -> {
-                    tried.add(new String(spelling));
-                    throw new WrongPassphrase("no");
-                }))
-                .isInstanceOf(WrongPassphrase.class);
-        assertThat(tried).isEqualTo(spellings(other)).doesNotContain(WORDS);
+    @ParameterizedTest
+    @ValueSource(strings = {"UTF-16LE", "ISO-8859-1"})
+    void anUnmarkedEncodingIsNotGuessed(String charset) {
+        assertThatThrownBy(() -> read(WORDS, charset))
+                .isInstanceOf(CliException.class)
+                .hasMessageContaining(folder.resolve("p") + " is not UTF-8");
     }
 
-    @Test
-    void theWordsOpenAKeyThatWasSealedWithAByteOrderMark() throws Exception {
-        byte[] subject = KeySlot.subject(new UUID(1, 1));
-        byte[] secret = new byte[32];
-        byte[] slot = KeySlot.sealWithPassphrase(
-                ("\uFEFF" + WORDS).toCharArray(), KeySlot.Content.DOMAIN_SECRET, subject, secret, new SecureRandom());
-        char[] typed = read(WORDS, "UTF-8");
-        assertThat(KeySlot.openWithPassphrase(slot, typed, KeySlot.Content.DOMAIN_SECRET, subject))
-                .isEqualTo(secret);
-        assertThat(spellings(typed)).as("new keys are sealed like the old one").startsWith("\uFEFF" + WORDS);
+    @ParameterizedTest
+    @CsvSource({"UTF-8,'\uFEFF%s'", "UTF-8,'%s '", "UTF-16LE,'\uFEFF%s'", "UTF-16LE,%s", "ISO-8859-1,%s"})
+    void aKeyOfRelease02OpensWithItsRawFileAndThenTakesTheTypedWords(Charset charset, String form) throws Exception {
+        Path old = Files.writeString(folder.resolve("old"), form.formatted(WORDS) + "\r\n", charset);
+        String spelling = StandardCharsets.UTF_8
+                .decode(ByteBuffer.wrap(Files.readAllBytes(old)))
+                .toString()
+                .lines()
+                .findFirst()
+                .orElseThrow();
+        Keyring.Author author = new Keyring.Author("ada", Instant.EPOCH, Epoch.parse("1.local"));
+        SecureRandom random = new SecureRandom();
+        Keyring sealed = Keyring.create(new UUID(1, 1), spelling.toCharArray(), _ -> new byte[1], author, random)
+                .keyring();
+        char[] words = read(WORDS, "UTF-8");
+        assertThatThrownBy(() -> sealed.unlock(words)).isInstanceOf(WrongPassphrase.class);
+
+        Keyring.Unlocked opened = sealed.unlock(PassphraseReader.read(Path.of("raw:" + old), false));
+        Keyring changed =
+                opened.withPassphrase(opened.name(), words, author, random).keyring();
+
+        assertThat(changed.unlock(words).secret()).isEqualTo(opened.secret());
     }
 
     @Test

@@ -7,7 +7,6 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
-import io.holdfast.standard.TextFiles;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -137,7 +136,7 @@ public record AgentConfig(
             if (Files.size(file) > MAX_BYTES) {
                 throw new Invalid(List.of(file + ": longer than " + MAX_BYTES + " bytes"));
             }
-            String text = TextFiles.decode(InputFiles.read(file));
+            String text = InputFiles.readText(file);
             Path baseDir = file.toAbsolutePath().getParent();
             return parse(text, baseDir == null ? Path.of("/") : baseDir, file.toString());
         } catch (NoSuchFileException e) {

@@ -5,13 +5,13 @@ import io.holdfast.agent.config.ClientKeysFile;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.common.DurableFile;
 import io.holdfast.common.ErrorText;
+import io.holdfast.common.InputFiles;
 import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.standard.Site;
-import io.holdfast.standard.TextFiles;
 import io.holdfast.transport.join.JoinClient;
 import io.holdfast.transport.join.JoinException;
 import io.holdfast.transport.join.JoinToken;
@@ -243,7 +243,7 @@ public final class AgentJoinCommand {
     private static void setServers(Path config, List<Endpoint> servers) throws IOException {
         try {
             if (!AgentConfig.load(config).servers().equals(servers)) {
-                String text = TextFiles.decode(Files.readAllBytes(config));
+                String text = InputFiles.readText(config);
                 DurableFile.write(config, AgentConfig.withServers(text, servers).getBytes(StandardCharsets.UTF_8));
             }
         } catch (AgentConfig.Invalid e) {

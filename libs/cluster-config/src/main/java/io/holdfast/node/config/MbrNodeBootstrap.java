@@ -8,7 +8,6 @@ import io.holdfast.standard.Mbr;
 import io.holdfast.standard.MbrFormat;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Site;
-import io.holdfast.standard.TextFiles;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -74,7 +73,7 @@ public final class MbrNodeBootstrap {
             if (Files.size(file) > MAX_MBR_BYTES) {
                 throw new FormatException("MBR", Files.size(file) + " bytes", "a small file");
             }
-            return MbrFormat.parseUnverified(TextFiles.decode(InputFiles.read(file)));
+            return MbrFormat.parseUnverified(InputFiles.readText(file));
         } catch (FormatException e) {
             throw new IOException(
                     "The MBR %s is not usable: %s. Name a copy of another node of the same cluster"

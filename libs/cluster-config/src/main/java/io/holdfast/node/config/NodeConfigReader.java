@@ -9,7 +9,6 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Letters;
 import io.holdfast.standard.Site;
-import io.holdfast.standard.TextFiles;
 import io.holdfast.transport.pki.LegacyIdentityDetector;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -57,7 +56,7 @@ final class NodeConfigReader {
         if (Files.size(file) > MAX_BYTES) {
             throw new ConfigException(file.toString(), 1, "is larger than 64 KiB; not a node.yml");
         }
-        NodeConfig config = new NodeConfigReader(file, mbr).parse(TextFiles.decode(InputFiles.read(file)));
+        NodeConfig config = new NodeConfigReader(file, mbr).parse(InputFiles.readText(file));
         LegacyIdentityDetector.requireNotLegacy(config.identity(), "The node of " + file);
         return config;
     }

@@ -8,7 +8,6 @@ import io.holdfast.common.InputFiles;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
-import io.holdfast.standard.TextFiles;
 import io.holdfast.transport.auth.EncryptedKeyFile;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -33,7 +32,7 @@ public record KeyringFolder(Path home) {
     /** The keyring in the file; empty when it has none, or a damaged one. */
     public Optional<Keyring> keyring() throws IOException {
         try {
-            return EncryptedKeyFile.keyring(TextFiles.decode(InputFiles.read(file())));
+            return EncryptedKeyFile.keyring(InputFiles.readText(file()));
         } catch (FormatException e) {
             return Optional.empty();
         }

@@ -8,7 +8,6 @@ import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.Site;
-import io.holdfast.standard.TextFiles;
 import io.holdfast.transport.pki.LegacyIdentityDetector;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -65,7 +64,7 @@ public record OperatorContext(
 
     /** Rewrites the context file atomically. */
     public void save() throws IOException {
-        JsonView old = Json.parse(TextFiles.decode(InputFiles.read(file))).view();
+        JsonView old = Json.parse(InputFiles.readText(file)).view();
         String text = print(cluster, name, operator, old.string("identity"), old.string("clusterDir"), nodes);
         UserPrincipal owner = Files.getOwner(file);
         DurableFile.write(file, text.getBytes(StandardCharsets.UTF_8));
@@ -97,7 +96,7 @@ public record OperatorContext(
 
     /** Reads a context file, resolving its paths against the file's folder. */
     public static OperatorContext read(Path file) throws IOException {
-        OperatorContext context = parse(TextFiles.decode(InputFiles.read(file)), file);
+        OperatorContext context = parse(InputFiles.readText(file), file);
         LegacyIdentityDetector.requireNotLegacy(context.identity(), "The operator's context " + file);
         return context;
     }

@@ -1,12 +1,11 @@
 package io.holdfast.node.init;
 
+import io.holdfast.common.InputFiles;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.ResourceFormat;
-import io.holdfast.standard.TextFiles;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
@@ -34,7 +33,7 @@ public final class ResourceSeedFile {
     }
 
     public static List<Resource> read(Path file) throws IOException {
-        JsonView root = Json.parse(TextFiles.decode(Files.readAllBytes(file))).view();
+        JsonView root = Json.parse(InputFiles.readText(file)).view();
         if (root.intValue(VERSION_KEY) != 1) {
             throw root.get(VERSION_KEY).refuse("version 1");
         }

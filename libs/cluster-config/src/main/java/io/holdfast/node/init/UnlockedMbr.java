@@ -8,7 +8,6 @@ import io.holdfast.node.config.MbrNodeBootstrap;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.MbrFormat;
-import io.holdfast.standard.TextFiles;
 import io.holdfast.transport.auth.CertificateAuthority;
 import io.holdfast.transport.pki.LegacyIdentityDetector;
 import io.holdfast.transport.pki.MemberCredentials;
@@ -63,7 +62,7 @@ public final class UnlockedMbr implements AutoCloseable {
      */
     public static void requireKeys(Path file) throws IOException {
         var _ = MbrNodeBootstrap.readUnverified(file);
-        if (MbrFormat.keys(TextFiles.decode(InputFiles.read(file))).isEmpty()) {
+        if (MbrFormat.keys(InputFiles.readText(file)).isEmpty()) {
             // Where format 1 kept the root certificate: in a node's folder, and in that of init.
             for (String identity : List.of("identity", "ca/root")) {
                 LegacyIdentityDetector.requireNotLegacy(file.resolveSibling(identity), "The MBR " + file);
@@ -89,7 +88,7 @@ public final class UnlockedMbr implements AutoCloseable {
     public static UnlockedMbr open(Path file, char[] passphrase, InstantSource clock, SecureRandom random)
             throws IOException, WrongPassphrase {
         var _ = MbrNodeBootstrap.readUnverified(file);
-        return open(TextFiles.decode(InputFiles.read(file)), file, passphrase, clock, random);
+        return open(InputFiles.readText(file), file, passphrase, clock, random);
     }
 
     /** Opens the text of an MBR. {@code file} is only used in error messages. */

@@ -10,9 +10,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
@@ -128,6 +130,7 @@ public final class ClientCsvFile {
             String key = known.getOrDefault(
                     columnKey(title), known.get(columnKey(title).replaceFirst("s$", "")));
             if (key == null) {
+                requireNotMisspelt(file, header.line(), title, known.keySet());
                 String column = title.isEmpty() ? (i + 1) + " has no title" : "'" + title + "' is unknown";
                 warnings.accept("%s:%s: column %s and is ignored. For the known ones, see: holdfast client add --help"
                         .formatted(file, header.line(), column));
@@ -139,6 +142,28 @@ public final class ClientCsvFile {
             throw missingHeaderError(file, header.line());
         }
         return columns;
+    }
+
+    /** A column of remarks may be ignored, but a title that is one slip from a known one would lose its setting. */
+    private static void requireNotMisspelt(String file, int line, String title, Set<String> knownKeys)
+            throws ConfigException {
+        String key = columnKey(title);
+        for (String known : knownKeys) {
+            if (Math.abs(known.length() - key.length()) <= 1
+                    && !Collections.disjoint(lessOneLetter(key), lessOneLetter(known))) {
+                throw new ConfigException(
+                        file,
+                        line,
+                        "column '%s' is unknown. If it means '%s', correct it; else rename it".formatted(title, known));
+            }
+        }
+    }
+
+    /** The word, and each word that lacks one of its letters. */
+    private static List<String> lessOneLetter(String word) {
+        return IntStream.rangeClosed(0, word.length())
+                .mapToObj(i -> word.substring(0, i) + word.substring(Math.min(i + 1, word.length())))
+                .toList();
     }
 
     /** Normalizes a column title, so that {@code Run Limit}, {@code run_limit} and {@code --run-limit} are equal. */

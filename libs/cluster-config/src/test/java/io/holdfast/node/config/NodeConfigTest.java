@@ -133,7 +133,7 @@ class NodeConfigTest {
     void readsAFileSavedOnWindowsAndDurationsWithUnits() throws Exception {
         NodeConfig plain = load(SMALL + "collection:\n  graceSeconds: 5400\n");
         String text = ("# Büro\n" + SMALL + "collection:\n  graceSeconds: 1h30m\n").replace("\n", "\r\n");
-        for (Charset charset : List.of(StandardCharsets.UTF_16, StandardCharsets.ISO_8859_1)) {
+        for (Charset charset : List.of(StandardCharsets.UTF_16, StandardCharsets.UTF_8)) {
             assertThat(NodeConfig.load(Files.writeString(plain.file(), text, charset)))
                     .isEqualTo(plain);
         }

@@ -3,8 +3,8 @@ package io.holdfast.node.resourcefile;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.holdfast.common.InputFiles;
 import io.holdfast.common.config.ConfigException;
-import io.holdfast.standard.TextFiles;
 import java.nio.charset.Charset;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,15 +48,21 @@ class ClientCsvFileTest {
     }
 
     private List<ResourceYamlFile.Entry> saved(String text, String charset) throws Exception {
-        return parse("h", TextFiles.decode(text.getBytes(Charset.forName(charset))));
+        return parse("h", InputFiles.decode(text.getBytes(Charset.forName(charset)), "h"));
     }
 
     @Test
     void namesWhatItIgnores() throws Exception {
-        assertThat(parse("h", "Servers, 2026\nname,Remarks,sorce\na,checked,/x"))
+        assertThat(parse("h", "Servers, 2026\nname,Remarks,source\na,checked,/x"))
                 .hasSize(1);
-        assertThat(String.join("\n", warnings))
-                .contains("h:1: this line", "h:2: column 'Remarks'", "h:2: column 'sorce'");
+        assertThat(String.join("\n", warnings)).contains("h:1: this line", "h:2: column 'Remarks'");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"sorce", "Soruce", "sourse", "sourcce"})
+    void refusesAMisspeltColumn(String title) {
+        assertThatThrownBy(() -> parse("h", "name," + title + "\na,/x"))
+                .hasMessageContainingAll("h:1: ", title, "'source'");
     }
 
     @ParameterizedTest
@@ -67,7 +73,7 @@ class ClientCsvFileTest {
                 "name, source, run_limit\n# web servers\na, \"/Büro\n/b\" , \"1h\"\n"
             })
     void readsTheSameClientHoweverItIsWritten(String text) throws Exception {
-        assertThat(saved(text, "windows-1252"))
+        assertThat(saved(text, "UTF-8"))
                 .extracting(ResourceYamlFile.Entry::values)
                 .containsExactly(Map.of("source", "/Büro\n/b", "runLimit", "1h"));
         assertThat(warnings).isEmpty();

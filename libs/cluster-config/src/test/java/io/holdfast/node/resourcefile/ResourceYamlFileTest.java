@@ -325,9 +325,9 @@ class ResourceYamlFileTest {
     }
 
     @Test
-    void keepsWrappedValuesAndWarnsOfSeveralPathsInOne() throws ConfigException {
+    void keepsWrappedValuesInQuotesAndWarnsOfSeveralPathsInOne() throws ConfigException {
         String path = "/" + "long".repeat(20);
-        assertThat(withSource("- " + path + "\n  name!").entries().getFirst().values())
+        assertThat(withSource("- '" + path + "\n  name!'").entries().getFirst().values())
                 .containsEntry("source", path + " name!");
         assertThat(withSource("/etc, /srv").warnings("f"))
                 .singleElement()
@@ -336,9 +336,10 @@ class ResourceYamlFileTest {
     }
 
     @Test
-    void namesANoBreakSpace() {
+    void namesTheLineOfASyntaxError() {
         assertThatThrownBy(() -> ResourceYamlFile.parse("f", "groups:\n  a:\u00a0b\n  c: d\n"))
-                .hasMessageContaining("Line 2 has a no-break space");
+                .hasMessageContaining("f:3: is not YAML");
+        assertThatThrownBy(() -> withSource("- *.log")).hasMessageContainingAll("f:7: is not YAML", "alias");
     }
 
     @Test

@@ -38,7 +38,7 @@ class TypedValuesTest {
                     POLICY | lock | 30d | P30D
                     POLICY | rpo | 1h30m | 90m
                     POLICY | rpo | 1H30M | 90m
-                    POLICY | rpo | 1,5 h | 90m
+                    POLICY | rpo | 1.5 h | 90m
                     POLICY | rpo | P1D | 1d
                     POLICY | quota | 1.5TB | 1500GB
                     POLICY | quota | 500\u00a0gb | 500GB
@@ -83,6 +83,10 @@ class TypedValuesTest {
                     SCHEDULE | window | 22:00:30-6:00 | HH:MM
                     CLIENT | bandwidth | 20Mb | for bits
                     CLIENT | critical | maybe | true or false
+                    CLIENT | critical | WAHR | true or false
+                    POLICY | rpo | 1,5 h | 1h30m
+                    POLICY | retention | 1,5 years | P30D
+                    POLICY | quota | 1,5TB | 1.5GB
                     """)
     void refusesWhatIsAmbiguous(EditableResourceType kind, String key, String typed, String advice) {
         assertThatThrownBy(() -> stored(kind, key, typed))

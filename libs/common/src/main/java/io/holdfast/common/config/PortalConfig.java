@@ -3,7 +3,6 @@ package io.holdfast.common.config;
 import io.holdfast.common.InputFiles;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
-import io.holdfast.standard.TextFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -58,8 +57,8 @@ public record PortalConfig(
             throw new ConfigException(file + " is larger than any portal.yml. Name the one in the portal's folder.");
         }
         List<ConfigException.Problem> problems = new ArrayList<>();
-        YamlSection root = YamlSection.read(
-                file.toString(), TextFiles.decode(InputFiles.read(file)), "listen, identity and nodes", problems);
+        YamlSection root =
+                YamlSection.read(file.toString(), InputFiles.readText(file), "listen, identity and nodes", problems);
         Optional<Endpoint> listen = root.value("listen", true, ADDRESS_FORMAT, PortalConfig::address);
         Optional<String> identity = root.text("identity", true, "a folder");
         List<String> nodes =

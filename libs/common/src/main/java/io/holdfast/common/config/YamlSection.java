@@ -40,8 +40,6 @@ public final class YamlSection {
     /** The most keys, values or lines of a file. Each takes some hundred bytes of the command's heap. */
     public static final int MAX_VALUES = 500_000;
 
-    private static final int WRAP_COLUMN = 80;
-
     /** Enough for several in each entry of a large fleet. An alias shares its node, and copies nothing. */
     private static final int MAX_ALIASES = 100_000;
 
@@ -132,30 +130,15 @@ public final class YamlSection {
             root = new Yaml(options).compose(new StringReader(text));
         } catch (MarkedYAMLException e) {
             int line = e.getProblemMark() == null ? 1 : e.getProblemMark().getLine() + 1;
-            String hint = syntaxHint(String.valueOf(e.getMessage()), text);
-            throw new ConfigException(
-                    file, List.of(new ConfigException.Problem(line, "is not YAML: " + e.getProblem() + hint)));
+            String context = e.getContext() == null ? "" : " (" + e.getContext() + ")";
+            throw new ConfigException(file, line, "is not YAML: " + e.getProblem() + context);
         } catch (YAMLException e) {
-            throw new ConfigException(file, List.of(new ConfigException.Problem(1, "is not YAML: " + e.getMessage())));
+            throw new ConfigException(file, 1, "is not YAML: " + e.getMessage());
         }
         if (!(root instanceof MappingNode mapping)) {
-            throw new ConfigException(file, List.of(new ConfigException.Problem(1, "expected " + expected)));
+            throw new ConfigException(file, 1, "expected " + expected);
         }
         return new YamlSection("", 1, mapping, problems);
-    }
-
-    private static String syntaxHint(String error, String text) {
-        if (error.contains("alias")) {
-            return ". Put what begins with * in quotes";
-        }
-        if (error.contains("scanning a tag")) {
-            return ". Put what begins with ! in quotes";
-        }
-        int space = text.indexOf('\u00a0');
-        return space < 0
-                ? ""
-                : ". Line %s has a no-break space; replace it with a plain one"
-                        .formatted(text.substring(0, space + 1).lines().count());
     }
 
     /**
@@ -183,7 +166,7 @@ public final class YamlSection {
         }
     }
 
-    /** Reports list items that lack their dashes: YAML joins such lines into one value. */
+    /** Reports unquoted values of several lines. They may be list items that lack their dashes, which YAML joins into one. */
     public void refuseJoinedLines(String key) {
         Node node = values.get(key);
         if (node == null) {
@@ -191,27 +174,15 @@ public final class YamlSection {
         }
         List<Node> items = node instanceof SequenceNode list ? list.getValue() : List.of(node);
         for (Node item : items) {
-            if (item instanceof ScalarNode scalar && isJoined(scalar)) {
+            if (item instanceof ScalarNode scalar
+                    && scalar.isPlain()
+                    && scalar.getEndMark().getLine() >= lineOf(item)) {
                 addProblem(
                         lineOf(item),
-                        keyPrefix
-                                + key
-                                + ": YAML would join these lines into the one value '"
-                                + scalar.getValue()
-                                + "'. Begin each item with '- ', at the same indentation");
+                        "%s%s: YAML would join these lines into the one value '%s'. Begin each item with '- ', at the same indentation; put one long value in quotes"
+                                .formatted(keyPrefix, key, scalar.getValue()));
             }
         }
-    }
-
-    /** Whether a multi-line value looks like list items joined by mistake, rather than a long value wrapped by a YAML writer. */
-    private static boolean isJoined(ScalarNode scalar) {
-        int breaks = scalar.getEndMark().getLine() - scalar.getStartMark().getLine();
-        int width = scalar.getStartMark().getColumn()
-                + scalar.getEndMark().getIndex()
-                - scalar.getStartMark().getIndex();
-        return scalar.isPlain()
-                && breaks > 0
-                && (width <= breaks * WRAP_COLUMN || scalar.getValue().contains(" /"));
     }
 
     /** Returns the keys in document order. */

@@ -19,6 +19,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * The settings for reaching a database server, from {@code databases/KIND.conf} or {@code databases/KIND@NAME.conf} in the agent's
@@ -31,6 +33,9 @@ final class DatabaseConnectionConfig {
 
     static final String SERVER_NAME_REGEX = "[\\w.:\\[\\]-]{1,200}";
     static final List<String> SERVER_PARAMS = List.of("server", "IP");
+
+    private static final Pattern QUOTED_PASSWORD = Pattern.compile("([\"'])(.*?)\\1\\h*(?:#.*)?");
+    private static final Pattern PASSWORD_ESCAPE = Pattern.compile("\\\\[btnrs\\\\\"']");
 
     private static final List<String> KEYS = List.of(
             "host",
@@ -101,6 +106,18 @@ final class DatabaseConnectionConfig {
         other.settings.putAll(settings);
         other.settings.put(key, value);
         return other;
+    }
+
+    /** Reads a password that stands in quotes as {@code my.cnf} does: with its escapes, and without a comment after it. */
+    DatabaseConnectionConfig withUnquotedPassword() {
+        Matcher quoted = QUOTED_PASSWORD.matcher(get("password").orElse(""));
+        if (!quoted.matches()) {
+            return this;
+        }
+        Matcher escapes = PASSWORD_ESCAPE.matcher(quoted.group(2));
+        return with(
+                "password",
+                escapes.replaceAll(one -> Matcher.quoteReplacement(one.group().translateEscapes())));
     }
 
     boolean allowsScratchServer() throws JobFailed {

@@ -144,7 +144,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     private MariaDbClientRunner server(Identifier identifier) throws IOException {
         DatabaseConnectionConfig server = DatabaseConnectionConfig.of(home, name, identifier);
         server.requireVerified();
-        return MariaDbPassword.resolve(new MariaDbClientRunner(server, name.equals("mysql"), "", ""));
+        return new MariaDbClientRunner(server.withUnquotedPassword(), name.equals("mysql"), "", "");
     }
 
     private String database(Identifier identifier) {

@@ -28,6 +28,7 @@ class ServerConfTest {
         assertThat(Stream.of("host", "user", "logs", "password")
                         .map(key -> server.get(key).orElseThrow()))
                 .containsExactly("db1", "a # b", "/Disk #2", "'grün' # x");
+        assertThat(server.withUnquotedPassword().get("password")).contains("grün");
     }
 
     @Test

@@ -2,7 +2,6 @@ package io.holdfast.agent.stream;
 
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.common.InputFiles;
-import io.holdfast.standard.TextFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -46,7 +45,7 @@ public final class AgentAllowListFiles {
             return List.of();
         }
         requireWriteProtected(file, top);
-        return TextFiles.decode(InputFiles.read(file))
+        return InputFiles.readText(file)
                 .lines()
                 .map(String::strip)
                 .filter(line -> !line.isEmpty() && !line.startsWith("#"))

@@ -1,7 +1,7 @@
 package io.holdfast.agent.files;
 
 import io.holdfast.agent.piece.JobFailed;
-import io.holdfast.standard.TextFiles;
+import io.holdfast.common.InputFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -69,10 +69,7 @@ public final class NetworkMounts {
 
     private static List<String> confirmedIn(Path file) throws IOException {
         return Files.exists(file)
-                ? TextFiles.decode(Files.readAllBytes(file))
-                        .lines()
-                        .map(String::strip)
-                        .toList()
+                ? InputFiles.readText(file).lines().map(String::strip).toList()
                 : List.of();
     }
 

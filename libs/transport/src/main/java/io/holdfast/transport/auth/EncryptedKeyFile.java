@@ -3,11 +3,9 @@ package io.holdfast.transport.auth;
 import com.google.common.primitives.Bytes;
 import io.holdfast.chunk.Argon2id;
 import io.holdfast.chunk.Keyring;
-import io.holdfast.chunk.PassphraseSpellings;
 import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.common.InputFiles;
 import io.holdfast.standard.FormatException;
-import io.holdfast.standard.TextFiles;
 import io.holdfast.transport.pki.Pem;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -138,12 +136,12 @@ public final class EncryptedKeyFile {
      */
     static PrivateKey read(Path file, char[] passphrase) throws IOException, WrongPassphrase {
         byte[] sealed = Pem.readBlock(file, PEM_LABEL);
-        PassphraseSpellings.Opener<PrivateKey, IOException> opener = with -> open(sealed, file, with);
+
         try {
-            Optional<Keyring> keyring = keyring(TextFiles.decode(InputFiles.read(file)));
+            Optional<Keyring> keyring = keyring(InputFiles.readText(file));
             return keyring.isPresent()
-                    ? keyring.get().unlock(passphrase).open(opener)
-                    : PassphraseSpellings.open(passphrase, opener);
+                    ? keyring.get().unlock(passphrase).open(secret -> open(sealed, file, secret))
+                    : open(sealed, file, passphrase);
         } catch (FormatException e) {
             throw new IOException("Key file " + file + " is damaged: " + e.getMessage(), e);
         }
@@ -174,7 +172,7 @@ public final class EncryptedKeyFile {
         byte[] salt = new byte[SALT_BYTES];
         in.get(salt);
         Argon2id.Cost cost = new Argon2id.Cost(in.getInt(), in.getInt(), in.getInt());
-        byte[] derived = PassphraseSpellings.deriveKey(passphrase, salt, cost, 32);
+        byte[] derived = Argon2id.derive(passphrase, salt, cost, 32);
         try {
             Cipher cipher = Cipher.getInstance("AES/GCM/NoPadding");
             cipher.init(

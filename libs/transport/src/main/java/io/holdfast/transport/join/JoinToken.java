@@ -1,12 +1,12 @@
 package io.holdfast.transport.join;
 
 import com.google.common.primitives.Bytes;
+import io.holdfast.common.InputFiles;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.standard.Sha256;
-import io.holdfast.standard.TextFiles;
 import io.holdfast.transport.pki.Pem;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -108,7 +108,10 @@ public final class JoinToken {
         if (line.size() % 2 == 1) {
             line.write('\n'); // completes the line end in big-endian UTF-16
         }
-        return parse(TextFiles.firstLine(line.toByteArray()));
+        return parse(InputFiles.decode(line.toByteArray(), "The token")
+                .lines()
+                .findFirst()
+                .orElse(""));
     }
 
     /** Returns the token's text, including its secret. */

@@ -4,7 +4,6 @@ import io.holdfast.common.DurableFile;
 import io.holdfast.common.ErrorText;
 import io.holdfast.common.InputFiles;
 import io.holdfast.standard.FormatException;
-import io.holdfast.standard.TextFiles;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -81,9 +80,10 @@ public final class Pem {
      */
     public static List<X509Certificate> readCertificates(Path file) throws IOException {
         byte[] bytes = bytesOf(file);
-        String text = TextFiles.decode(bytes);
-        boolean isPem = text.contains("-----BEGIN "); // otherwise DER, which is not text
-        return parse(isPem ? text.getBytes(StandardCharsets.UTF_8) : bytes, "Certificate file " + file);
+        boolean isDer = bytes.length > 1 && bytes[0] == 0x30 && bytes[1] < 0; // a SEQUENCE with a long length
+        return parse(
+                isDer ? bytes : InputFiles.decode(bytes, file.toString()).getBytes(StandardCharsets.UTF_8),
+                "Certificate file " + file);
     }
 
     private static List<X509Certificate> parse(byte[] text, String what) throws IOException {
@@ -115,7 +115,7 @@ public final class Pem {
 
     /** Returns the decoded content of the first PEM block with this label. */
     public static byte[] readBlock(Path file, String label) throws IOException {
-        String text = TextFiles.decode(bytesOf(file));
+        String text = InputFiles.decode(bytesOf(file), file.toString());
         String begin = "-----BEGIN " + label + "-----";
         int from = text.indexOf(begin);
         int to = text.indexOf("-----END " + label + "-----");

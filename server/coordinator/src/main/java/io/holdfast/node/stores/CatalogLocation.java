@@ -8,7 +8,6 @@ import io.holdfast.common.InputFiles;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeYamlEditor;
-import io.holdfast.standard.TextFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -45,8 +44,7 @@ public final class CatalogLocation {
     public static void assign(NodeConfig node, String name, int port) throws IOException, ConfigException {
         Path file = node.file().toRealPath();
         Path next = Path.of(node.file() + ".next");
-        byte[] text = NodeYamlEditor.withCatalogServerRole(
-                        TextFiles.decode(InputFiles.read(file)), node.roles(), name, port)
+        byte[] text = NodeYamlEditor.withCatalogServerRole(InputFiles.readText(file), node.roles(), name, port)
                 .getBytes(StandardCharsets.UTF_8);
         DurableFile.write(next, text);
         try {
@@ -69,6 +67,6 @@ public final class CatalogLocation {
                 : CatalogDatabaseConfig.of(
                         mariaDb.get().url(),
                         mariaDb.get().user(),
-                        TextFiles.firstLine(InputFiles.read(mariaDb.get().passwordFile())));
+                        InputFiles.readFirstLine(mariaDb.get().passwordFile()));
     }
 }

@@ -1,6 +1,7 @@
 package io.holdfast.node.stores;
 
 import io.holdfast.common.ErrorText;
+import io.holdfast.common.InputFiles;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeStoreBinding;
 import io.holdfast.node.config.NodeYamlEditor;
@@ -11,7 +12,6 @@ import io.holdfast.replication.raft.SubmitException;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.LogTail;
 import io.holdfast.standard.Epoch;
-import io.holdfast.standard.TextFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -87,7 +87,7 @@ public final class StateBackupWriter implements RaftHostEventListener, AutoClose
         this.storeFolder = new NodeStoreBinding(config).storeFolder();
         this.keysWriter = new StoreKeysWriter(storeFolder, config.mbr(), clock);
         this.clusterKey = ClusterFolderLayout.readClusterKey(config.identity());
-        this.settings = NodeYamlEditor.portableSettings(TextFiles.decode(Files.readAllBytes(config.file())));
+        this.settings = NodeYamlEditor.portableSettings(InputFiles.readText(config.file()));
         this.source = source;
         this.promisedEpoch = promisedEpoch;
         this.clock = clock;

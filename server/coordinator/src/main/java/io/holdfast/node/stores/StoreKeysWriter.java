@@ -1,12 +1,12 @@
 package io.holdfast.node.stores;
 
 import io.holdfast.common.DurableFile;
+import io.holdfast.common.InputFiles;
 import io.holdfast.node.init.StoreKeysFile;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.MbrFormat;
 import io.holdfast.standard.Resource;
-import io.holdfast.standard.TextFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,7 +37,7 @@ final class StoreKeysWriter {
 
     /** Rewrites the files if the MBR or a domain key has changed. The first call also repairs a missing or damaged copy. */
     void update(ClusterState state) throws IOException {
-        String mbr = TextFiles.decode(Files.readAllBytes(mbrFile));
+        String mbr = InputFiles.readText(mbrFile);
         List<Resource> domains = state.resources(Resource.Type.DOMAIN_KEY).stream()
                 .map(r -> r.resource())
                 .toList();

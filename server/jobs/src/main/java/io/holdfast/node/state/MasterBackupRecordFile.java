@@ -10,7 +10,6 @@ import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Mbr;
 import io.holdfast.standard.MbrFormat;
-import io.holdfast.standard.TextFiles;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -77,7 +76,7 @@ public final class MasterBackupRecordFile implements AutoCloseable {
                     .formatted(file));
         }
         try {
-            String text = TextFiles.decode(InputFiles.read(file));
+            String text = InputFiles.readText(file);
             Mbr claimed = MbrFormat.parseUnverified(text);
             if (!claimed.cluster().equals(cluster)) {
                 throw new IOException(

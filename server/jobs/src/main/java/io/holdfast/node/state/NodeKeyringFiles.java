@@ -1,6 +1,7 @@
 package io.holdfast.node.state;
 
 import io.holdfast.chunk.Keyring;
+import io.holdfast.common.InputFiles;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeStoreBinding;
 import io.holdfast.node.init.ClusterFolderCreator;
@@ -15,9 +16,7 @@ import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Resource;
-import io.holdfast.standard.TextFiles;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.UUID;
@@ -97,7 +96,7 @@ public final class NodeKeyringFiles implements RaftHostEventListener {
         Optional<Keyring> expected = Optional.of(keyring);
         try {
             if ((folder.hasMemberCa() && !folder.keyring().equals(expected))
-                    || !matchesKeyring(TextFiles.decode(Files.readAllBytes(config.mbr())), keyring)) {
+                    || !matchesKeyring(InputFiles.readText(config.mbr()), keyring)) {
                 return false;
             }
             if (config.hasRole(NodeConfig.STORAGE_ROLE)) {

@@ -5,6 +5,7 @@ import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.common.ErrorText;
+import io.holdfast.common.InputFiles;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeStoreBinding;
 import io.holdfast.node.init.ClusterFolderLayout;
@@ -15,9 +16,7 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.MbrFormat;
 import io.holdfast.standard.Site;
-import io.holdfast.standard.TextFiles;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.util.Optional;
 
 /**
@@ -31,7 +30,7 @@ final class NodeRecoveryCheck {
     static void check(NodeConfig node, RehearsalSandbox sandbox, RehearsalRun run)
             throws IOException, CatalogException, InterruptedException {
         try {
-            String text = TextFiles.decode(Files.readAllBytes(node.mbr()));
+            String text = InputFiles.readText(node.mbr());
             var _ = MbrFormat.parse(
                     text, ClusterFolderLayout.readPublicKey(node.identity().resolve("cluster-pub.pem")));
             if (MbrRecoveryKeys.fromMbrText(text).isEmpty()) {
