@@ -1,6 +1,7 @@
 package io.holdfast.node.cli.cluster;
 
 import com.fasterxml.jackson.annotation.JsonUnwrapped;
+import io.holdfast.common.Retry;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.cli.support.ApiCommand;
@@ -23,7 +24,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -88,20 +88,19 @@ public final class CatalogCommand {
             if (node == null) {
                 return true;
             }
-            long began = System.nanoTime();
+            Retry retry = Retry.upTo(OPEN_TIMEOUT, Duration.ofMillis(500));
             try (CommandOutput.Progress progress = output.progress()) {
                 while (cluster.poll(api -> api.status()).catalogs().stream()
                         .noneMatch(
                                 c -> c.name().equals(catalog) && c.site().equals(Site.LOCAL.word()) && c.reachable())) {
-                    if (System.nanoTime() - began > OPEN_TIMEOUT.toNanos()) {
+                    progress.show("Waiting for node " + node + " to open the catalog");
+                    if (!retry.tryPause()) {
                         progress.note(
                                 "Node %s does not serve catalog %s yet. Give it no client before it does: start the node, and open port %s between the nodes."
                                                 .formatted(node, catalog, ClusterPlan.CATALOG_PORT)
                                         + " Then see: holdfast catalog list");
                         return false;
                     }
-                    progress.show("Waiting for node " + node + " to open the catalog");
-                    LockSupport.parkNanos(Duration.ofMillis(500).toNanos());
                 }
             }
             return true;

@@ -1,5 +1,6 @@
 package io.holdfast.node.cli.dr;
 
+import io.holdfast.common.Retry;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.SwitchoverView;
 import io.holdfast.node.cli.support.ApiCommand;
@@ -15,7 +16,6 @@ import io.holdfast.standard.Site;
 import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -102,15 +102,12 @@ public final class SwitchoverCommand extends ApiCommand {
         List<OperatorContext.Node> nodes = cluster.context().nodes().stream()
                 .filter(node -> node.site() == site)
                 .toList();
-        long began = System.nanoTime();
-        while (!nodes.isEmpty()
-                && cluster.rankByHealth(nodes).stream().noneMatch(ClusterClient.NodeHealth::hasAnswered)) {
-            if (System.nanoTime() - began > MAX_API_WAIT.toNanos()) {
-                output.note("Site %s is active, but its API does not answer here. See: holdfast status"
-                        .formatted(site.word()));
-                return;
-            }
-            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
+        Retry retry = Retry.upTo(MAX_API_WAIT, POLL_INTERVAL);
+        if (!nodes.isEmpty()
+                && !retry.until(
+                        () -> cluster.rankByHealth(nodes).stream().anyMatch(ClusterClient.NodeHealth::hasAnswered))) {
+            output.note(
+                    "Site %s is active, but its API does not answer here. See: holdfast status".formatted(site.word()));
         }
     }
 }

@@ -1,6 +1,7 @@
 package io.holdfast.node.cli.keys;
 
 import io.holdfast.chunk.WrongPassphrase;
+import io.holdfast.common.Retry;
 import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Requests;
@@ -31,7 +32,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -177,13 +177,10 @@ final class KeyRotateCommand extends ApiCommand {
      * @return false on timeout
      */
     private static boolean awaitEnd(ClusterClient cluster, Set<UUID> walJobs) {
-        long deadline = System.nanoTime() + WAL_END_TIMEOUT.toNanos();
-        while (!walJobs.isEmpty() && !Collections.disjoint(walJobs, openWalJobs(cluster))) {
-            if (System.nanoTime() - deadline > 0) {
-                cluster.note("A WAL job with the old keys has not ended yet. See: holdfast jobs");
-                return false;
-            }
-            LockSupport.parkNanos(WAL_POLL_INTERVAL.toNanos());
+        Retry retry = Retry.upTo(WAL_END_TIMEOUT, WAL_POLL_INTERVAL);
+        if (!walJobs.isEmpty() && !retry.until(() -> Collections.disjoint(walJobs, openWalJobs(cluster)))) {
+            cluster.note("A WAL job with the old keys has not ended yet. See: holdfast jobs");
+            return false;
         }
         return true;
     }

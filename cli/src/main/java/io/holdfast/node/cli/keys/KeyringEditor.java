@@ -3,6 +3,7 @@ package io.holdfast.node.cli.keys;
 import com.google.common.collect.Lists;
 import io.holdfast.chunk.Keyring;
 import io.holdfast.chunk.WrongPassphrase;
+import io.holdfast.common.Retry;
 import io.holdfast.node.api.HealthView;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
@@ -39,7 +40,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 
 /**
@@ -264,13 +264,12 @@ final class KeyringEditor {
      */
     List<String> awaitNodes() {
         List<OperatorContext.Node> nodes = nodesWithKeys(cluster);
-        long end = System.nanoTime() + NODE_SYNC_TIMEOUT.toNanos();
+        Retry retry = Retry.upTo(NODE_SYNC_TIMEOUT, POLL_INTERVAL);
         while (true) {
             List<ClusterClient.NodeHealth> behind = outdatedNodes(cluster, nodes, keyring.keyring());
-            if (behind.stream().noneMatch(ClusterClient.NodeHealth::hasAnswered) || System.nanoTime() - end > 0) {
+            if (behind.stream().noneMatch(ClusterClient.NodeHealth::hasAnswered) || !retry.tryPause()) {
                 return nodeIds(behind);
             }
-            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
         }
     }
 

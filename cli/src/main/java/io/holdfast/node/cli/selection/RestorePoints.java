@@ -1,5 +1,6 @@
 package io.holdfast.node.cli.selection;
 
+import io.holdfast.common.Retry;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.RestorePointApi.PendingWal;
 import io.holdfast.node.api.RestorePointApi.Resolution;
@@ -42,7 +43,7 @@ final class RestorePoints {
             throws InterruptedException {
         List<UUID> ended = pending.jobs();
         ended.forEach(job -> end(cluster, job));
-        long began = System.nanoTime();
+        Retry retry = Retry.upTo(LISTING_TIMEOUT, POLL_INTERVAL);
         while (true) {
             Resolution answer = ask(cluster, wish);
             PendingWal left = answer.pendingWal();
@@ -50,12 +51,11 @@ final class RestorePoints {
             if (left == null || (!left.listing() && left.jobs().stream().noneMatch(ended::contains))) {
                 return answer;
             }
-            if (System.nanoTime() - began > LISTING_TIMEOUT.toNanos()) {
+            if (!retry.pause()) {
                 throw CliException.failed(
                         "The newest WAL is not listed yet; nothing was restored.",
                         "See whether the storage answers: holdfast status. To do without that WAL, name a backup by its id.");
             }
-            Thread.sleep(POLL_INTERVAL);
         }
     }
 

@@ -1,5 +1,6 @@
 package io.holdfast.node.cli.storage;
 
+import io.holdfast.common.Retry;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Requests;
@@ -18,6 +19,7 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.PoolMap;
 import io.holdfast.standard.PoolResource;
 import io.holdfast.standard.Resource;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -105,10 +107,9 @@ public final class PoolCommand extends ApiCommand {
 
     @Override
     public int run(ClusterClient cluster, CommandOutput output) throws InterruptedException {
-        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(waitSeconds);
+        Retry retry = Retry.upTo(Duration.ofSeconds(waitSeconds), Duration.ofMillis(500));
         List<PoolResource> pools = fetchPools(cluster);
-        while (!isSettled(pools, cluster) && System.nanoTime() - deadline < 0) {
-            Thread.sleep(500);
+        while (!isSettled(pools, cluster) && retry.pause()) {
             pools = fetchPools(cluster);
         }
         StatusView status = cluster.status();

@@ -1,5 +1,6 @@
 package io.holdfast.node.cli.storage;
 
+import io.holdfast.common.Retry;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Requests;
@@ -17,11 +18,11 @@ import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeStoreBinding;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.Callable;
-import java.util.concurrent.TimeUnit;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -144,7 +145,7 @@ public final class StorageCommand {
         public int run(ClusterClient cluster, CommandOutput output) throws InterruptedException {
             Requests.StorageMove request =
                     new Requests.StorageMove(device, false, cluster.context().operator(), "");
-            long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(waitSeconds);
+            Retry retry = Retry.upTo(Duration.ofSeconds(waitSeconds), Duration.ofSeconds(1));
             while (true) {
                 try {
                     Saved<StorageView> saved = cluster.write(api -> api.storageFailback(request));
@@ -153,10 +154,9 @@ public final class StorageCommand {
                 } catch (ApiException e) {
                     boolean retryable =
                             e.kind() == ApiException.Kind.REFUSED || e.kind() == ApiException.Kind.UNAVAILABLE;
-                    if (!retryable || System.nanoTime() - deadline >= 0) {
+                    if (!retryable || !retry.pause()) {
                         throw e;
                     }
-                    Thread.sleep(1_000);
                 }
             }
         }

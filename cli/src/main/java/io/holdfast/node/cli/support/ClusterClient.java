@@ -1,6 +1,7 @@
 package io.holdfast.node.cli.support;
 
 import io.holdfast.common.ErrorText;
+import io.holdfast.common.Retry;
 import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.HealthView;
@@ -41,7 +42,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -79,7 +79,7 @@ public final class ClusterClient implements AutoCloseable {
     /** How long to wait for a site that is changing roles. An election and its confirmation take seconds. */
     private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(20);
 
-    private static final long RETRY_DELAY_MILLIS = 500;
+    private static final Duration RETRY_DELAY = Duration.ofMillis(500);
 
     /** Roles that are normally transient; none of them accepts writes. */
     private static final Set<String> TRANSIENT_ROLES = Stream.of(
@@ -368,12 +368,8 @@ public final class ClusterClient implements AutoCloseable {
      */
     public <T> T readNewest(boolean awaitLeader, Function<NodeApi, T> call) {
         List<NodeHealth> nodes = rankByHealth(context.nodes());
-        long began = System.nanoTime();
-        while (awaitLeader
-                && !nodes.getFirst().writable()
-                && isLeaderExpected(nodes)
-                && System.nanoTime() - began < ELECTION_TIMEOUT.toNanos()) {
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(RETRY_DELAY_MILLIS));
+        Retry retry = Retry.upTo(ELECTION_TIMEOUT, RETRY_DELAY);
+        while (awaitLeader && !nodes.getFirst().writable() && isLeaderExpected(nodes) && retry.tryPause()) {
             nodes = rankByHealth(context.nodes());
         }
         if (nodes.getFirst().writable()) {
@@ -420,14 +416,14 @@ public final class ClusterClient implements AutoCloseable {
 
     /** Retries a call for a while if the cluster is starting or is electing a leader. */
     private <T> T callWithRetry(Function<NodeApi, T> call, Predicate<ApiException> isElection) {
-        long began = System.nanoTime();
+        Retry retry = Retry.upTo(ELECTION_TIMEOUT, RETRY_DELAY);
         for (boolean notified = false; ; notified = true) {
             List<NodeHealth> nodes = rankByHealth(context.nodes());
             try {
                 return tryEachNode(nodes, call);
             } catch (ApiException e) {
                 boolean elects = isElection.test(e);
-                if (!(elects || isStarting(e, nodes)) || System.nanoTime() - began > ELECTION_TIMEOUT.toNanos()) {
+                if (!(elects || isStarting(e, nodes))) {
                     throw e;
                 }
                 if (!notified) {
@@ -437,12 +433,9 @@ public final class ClusterClient implements AutoCloseable {
                     notices.accept("%s. Waiting for up to %s s (Ctrl-C to cancel)."
                             .formatted(waitReason, ELECTION_TIMEOUT.toSeconds()));
                 }
-            }
-            try {
-                Thread.sleep(RETRY_DELAY_MILLIS);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                throw CliException.failed("Interrupted while waiting for the active site.", "");
+                if (!retry.tryPause()) {
+                    throw e;
+                }
             }
         }
     }

@@ -1,5 +1,6 @@
 package io.holdfast.node.service.enrolment;
 
+import io.holdfast.common.Retry;
 import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.CertificateApi;
@@ -33,6 +34,7 @@ import java.net.Socket;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.security.PublicKey;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -40,8 +42,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Predicate;
@@ -297,21 +297,18 @@ public final class JoinAdmissionService implements JoinHandler {
     }
 
     private Optional<String> dialInProblem(UUID roaming) {
-        long began = System.nanoTime();
-        while (!isConnected.test(roaming)) {
-            if (System.nanoTime() - began > TimeUnit.MILLISECONDS.toNanos(2 * CONNECT_TIMEOUT_MILLIS)) {
-                Endpoint rest = store.state()
-                        .mbr()
-                        .flatMap(mbr -> mbr.node(self.node()))
-                        .orElseThrow()
-                        .rest();
-                return Optional.of(
-                        "It has not connected to %s yet, so there will be no backup. Open that port; the agent's log says more"
-                                .formatted(NodeAddress.dialIn(rest)));
-            }
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(100));
+        Retry retry = Retry.upTo(Duration.ofMillis(2L * CONNECT_TIMEOUT_MILLIS), Duration.ofMillis(100));
+        if (retry.until(() -> isConnected.test(roaming))) {
+            return Optional.empty();
         }
-        return Optional.empty();
+        Endpoint rest = store.state()
+                .mbr()
+                .flatMap(mbr -> mbr.node(self.node()))
+                .orElseThrow()
+                .rest();
+        return Optional.of(
+                "It has not connected to %s yet, so there will be no backup. Open that port; the agent's log says more"
+                        .formatted(NodeAddress.dialIn(rest)));
     }
 
     private static ApiException refusal(String why) {

@@ -1,5 +1,6 @@
 package io.holdfast.node.service.routing;
 
+import io.holdfast.common.Retry;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.NodeApi;
 import java.net.ConnectException;
@@ -15,7 +16,7 @@ import java.util.function.Supplier;
  * while starting, before its REST port opened. Thread-safe; blocks.
  */
 final class WriteForwarder {
-    private static final long POLL_MILLIS = 50;
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
     /** This node's view of the current leadership. */
     interface Leadership {
@@ -50,7 +51,7 @@ final class WriteForwarder {
      * @throws ApiException if no leader is reached in time, in which case nothing was written
      */
     <T> T write(Function<NodeApi, T> remote, Supplier<T> local) {
-        long end = System.nanoTime() + leaderTimeout.toNanos();
+        Retry retry = Retry.upTo(leaderTimeout, POLL_INTERVAL);
         while (true) {
             if (leadership.isLeader()) {
                 return local.get();
@@ -68,13 +69,7 @@ final class WriteForwarder {
                 }
             }
             boolean worthWaiting = leadership.expectsLeaderSoon() || leadership.isElected();
-            if (!worthWaiting || System.nanoTime() >= end) {
-                throw error.get();
-            }
-            try {
-                Thread.sleep(POLL_MILLIS);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
+            if (!worthWaiting || !retry.tryPause()) {
                 throw error.get();
             }
         }

@@ -3,6 +3,7 @@ package io.holdfast.agent.join;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.holdfast.agent.config.AgentConfig;
+import io.holdfast.common.Retry;
 import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.transport.tls.GrpcTls;
@@ -15,7 +16,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /** Starts a newly joined agent: as a systemd service if possible, otherwise as a detached process. */
@@ -138,15 +138,12 @@ final class JoinedAgentStarter {
                                 : "\nTo back up all files: stop it, ask for a new join command, and run that as root (sudo -i).");
     }
 
-    private void stopPreviousAgent() throws IOException, InterruptedException {
+    private void stopPreviousAgent() throws IOException {
         Path file = agentDir.resolve("agent.pid");
         String pid = Files.exists(file) ? Files.readString(file).strip() : "";
         if (pid.matches("\\d{1,10}") && isThisAgent(pid)) {
             ProcessHandle.of(Long.parseLong(pid)).ifPresent(ProcessHandle::destroy);
-            long began = System.nanoTime();
-            while (isThisAgent(pid) && System.nanoTime() - began < START_STOP_TIMEOUT.toNanos()) {
-                Thread.sleep(POLL_INTERVAL);
-            }
+            var _ = Retry.upTo(START_STOP_TIMEOUT, POLL_INTERVAL).until(() -> !isThisAgent(pid));
         }
     }
 
@@ -172,12 +169,11 @@ final class JoinedAgentStarter {
         } catch (AgentConfig.Invalid e) {
             throw new IOException(e.getMessage(), e);
         }
-        long began = System.nanoTime();
+        Retry retry = Retry.upTo(START_STOP_TIMEOUT, POLL_INTERVAL);
         while (address(settings).filter(this::canConnect).isEmpty()) {
-            if (!process.isAlive() || System.nanoTime() - began > START_STOP_TIMEOUT.toNanos()) {
+            if (!process.isAlive() || !retry.pause()) {
                 return false;
             }
-            Thread.sleep(POLL_INTERVAL);
         }
         return true;
     }
@@ -201,12 +197,11 @@ final class JoinedAgentStarter {
         ManagedChannel channel =
                 GrpcTls.channel(address, tls, tls.chain().getFirst().getPublicKey());
         try {
-            long began = System.nanoTime();
+            Retry retry = Retry.upTo(HANDSHAKE_TIMEOUT, POLL_INTERVAL.dividedBy(10));
             ConnectivityState state = channel.getState(true);
             while (state != ConnectivityState.READY
                     && state != ConnectivityState.TRANSIENT_FAILURE
-                    && System.nanoTime() - began < HANDSHAKE_TIMEOUT.toNanos()) {
-                LockSupport.parkNanos(POLL_INTERVAL.toNanos() / 10);
+                    && retry.tryPause()) {
                 state = channel.getState(true);
             }
             return state == ConnectivityState.READY;

@@ -1,5 +1,6 @@
 package io.holdfast.node.site;
 
+import io.holdfast.common.Retry;
 import io.holdfast.modeswitch.SiteEvent;
 import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.modeswitch.SiteState;
@@ -281,18 +282,9 @@ public final class SiteSwitchService {
 
     /** Waits until the target site is active, which completes the command. */
     private void awaitTarget(RunningSiteSwitch command, Site target, Epoch opened) {
-        long deadline = System.nanoTime() + COMMAND_TIMEOUT.toNanos();
-        while (System.nanoTime() < deadline) {
-            if (peerReports.isServing(target, opened)) {
-                command.recordStep("activate", "site " + target.word() + " serves in epoch " + opened);
-                return;
-            }
-            try {
-                Thread.sleep(50);
-            } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-                break;
-            }
+        if (Retry.upTo(COMMAND_TIMEOUT, Duration.ofMillis(50)).until(() -> peerReports.isServing(target, opened))) {
+            command.recordStep("activate", "site " + target.word() + " serves in epoch " + opened);
+            return;
         }
         throw ApiException.unknown(
                 "Epoch %s is committed, but site %s was not seen active".formatted(opened, target.word()),

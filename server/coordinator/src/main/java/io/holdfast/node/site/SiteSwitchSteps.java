@@ -2,6 +2,7 @@ package io.holdfast.node.site;
 
 import com.google.protobuf.ByteString;
 import io.holdfast.common.DurableFile;
+import io.holdfast.common.Retry;
 import io.holdfast.modeswitch.EpochChangeKind;
 import io.holdfast.node.config.SiteRoleFile;
 import io.holdfast.replication.raft.CommandRefusedException;
@@ -469,7 +470,7 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
             long lastContactMicros)
             throws IOException, InterruptedException {
         SeedSnapshot seed = tail.seed(epoch, lineage, kind, reason, operator, lastContactMicros);
-        long deadline = System.nanoTime() + SEED_TIMEOUT.toNanos();
+        Retry retry = Retry.upTo(SEED_TIMEOUT, RETRY_DELAY);
         while (true) {
             try {
                 raft.seed(lineage, seed);
@@ -481,11 +482,10 @@ public final class SiteSwitchSteps implements SiteDependencies.Steps {
                 throw new IOException("The new lineage refused its seed: " + e.getMessage(), e);
             } catch (IOException e) {
                 // Retrying is safe: a second seed is refused.
-                if (System.nanoTime() > deadline) {
+                if (!retry.pause()) {
                     throw e;
                 }
                 LOG.info("Seeding {} continues: {}", lineage, e.getMessage());
-                Thread.sleep(RETRY_DELAY);
             }
         }
     }

@@ -1,5 +1,6 @@
 package io.holdfast.node.site;
 
+import io.holdfast.common.Retry;
 import io.holdfast.modeswitch.SiteState;
 import io.holdfast.modeswitch.TopologyChangeSteps;
 import io.holdfast.node.api.ApiException;
@@ -27,7 +28,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -282,21 +282,19 @@ public record TopologyManager(
     }
 
     private void awaitPropagation(BooleanSupplier written, boolean includeOtherSite, String progressMessage) {
-        long began = System.nanoTime();
+        Retry retry = Retry.upTo(PROPAGATION_TIMEOUT, SiteStateMachineDriver.POLL_INTERVAL);
         while (true) {
             boolean stands = written.getAsBoolean();
             Set<String> lagging = laggingNodes(mbr().revision(), includeOtherSite);
             if (stands && lagging.isEmpty()) {
                 return;
             }
-            if (System.nanoTime() - began > PROPAGATION_TIMEOUT.toNanos()
-                    || Thread.currentThread().isInterrupted()) {
+            if (!retry.tryPause()) {
                 String laggingNote = lagging.isEmpty() ? "" : "; of the nodes, " + describeLagging(lagging);
                 throw ApiException.unknown(
                         "%s, and the change is not complete%s".formatted(progressMessage, laggingNote),
                         "Run the same command again; see: holdfast node list");
             }
-            LockSupport.parkNanos(SiteStateMachineDriver.POLL_INTERVAL.toNanos());
         }
     }
 

@@ -11,6 +11,7 @@ import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.Progress;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.common.Retry;
 import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.FileChanges;
@@ -284,7 +285,7 @@ final class JobFinalizer {
             throw new FalseReport("The agent reports a backup without an id: " + e.getMessage());
         }
         UUID piece = job.piece().orElseThrow();
-        long startNanos = System.nanoTime();
+        Retry retry = Retry.upTo(retryTimeout, RETRY_DELAY);
         while (true) {
             StateQueries queries = stateStore.queries();
             Identifier location = job.output();
@@ -308,7 +309,7 @@ final class JobFinalizer {
             }
             UnreachableStorage first = silent.get();
             progressTracker.markBlocked(job.id(), "storage " + first.storage(), first.error());
-            if (System.nanoTime() - startNanos > retryTimeout.toNanos()) {
+            if (!retry.pause()) {
                 throw new RemoteException.Unknown(
                         "Storage %s did not answer for %s, so the backup is not known to be stored: %s. Start the storage, then back up again; see: holdfast status"
                                 .formatted(
@@ -317,7 +318,6 @@ final class JobFinalizer {
                                         first.error().getMessage()),
                         first.error());
             }
-            Thread.sleep(RETRY_DELAY);
         }
     }
 
@@ -353,7 +353,7 @@ final class JobFinalizer {
     private CatalogRow writeCatalogRow(
             JobRecord job, Outcome outcome, StoredPiece piece, List<MissingSourceDetector> shrunk)
             throws InterruptedException, RemoteException {
-        long startNanos = System.nanoTime();
+        Retry retry = Retry.upTo(retryTimeout, RETRY_DELAY);
         while (true) {
             StateQueries queries = stateStore.queries();
             Map<String, String> fields = new TreeMap<>();
@@ -396,13 +396,12 @@ final class JobFinalizer {
                 throw new InterruptedException("overtaken"); // the next leader finishes the job
             } catch (RemoteException e) {
                 progressTracker.markBlocked(job.id(), "catalog " + record.originCatalog(), e);
-                if (System.nanoTime() - startNanos > retryTimeout.toNanos()) {
+                if (!retry.pause()) {
                     throw new RemoteException.Unknown(
                             "Catalog %s did not answer for %s, so the backup is not known to be listed: %s. Start the catalog, then back up again; see: holdfast status"
                                     .formatted(record.originCatalog(), TimeSpan.of(retryTimeout), e.getMessage()),
                             e);
                 }
-                Thread.sleep(RETRY_DELAY);
             }
         }
     }

@@ -1,5 +1,6 @@
 package io.holdfast.node.jobs;
 
+import io.holdfast.common.Retry;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.NodeRpcClients;
@@ -66,12 +67,11 @@ record OtherMachineBackups(RaftClusterStateStore stateStore, NodeRpcClients rpcC
         } catch (ApiException e) {
             LOG.warn("The other machine is not backed up before job {}: {}", job.id(), e.getMessage());
         }
-        long began = System.nanoTime();
+        Retry retry = Retry.upTo(MAX_WAIT, POLL_INTERVAL);
         while (isRunning(stateStore.state(), job.client())) {
-            if (isStopped.getAsBoolean() || System.nanoTime() - began > MAX_WAIT.toNanos()) {
+            if (isStopped.getAsBoolean() || !retry.pause()) {
                 return;
             }
-            Thread.sleep(POLL_INTERVAL);
         }
         confirmer.confirmUncontested(job);
     }

@@ -1,5 +1,6 @@
 package io.holdfast.node.state;
 
+import io.holdfast.common.Retry;
 import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
@@ -257,16 +258,15 @@ public final class RaftClusterStateStore implements ClusterStateStore {
      */
     @Override
     public void submitAfterElection(StateCommand command, UUID operation) throws InterruptedException {
-        long deadline = System.nanoTime() + ELECTION_TIMEOUT.toNanos();
+        Retry retry = Retry.upTo(ELECTION_TIMEOUT, Duration.ofMillis(50));
         while (true) {
             try {
                 submit(command, operation);
                 return;
             } catch (ApiException e) {
-                if (!ApiErrors.isRetryable(e) || System.nanoTime() > deadline) {
+                if (!ApiErrors.isRetryable(e) || !retry.pause()) {
                     throw e;
                 }
-                Thread.sleep(50);
             }
         }
     }

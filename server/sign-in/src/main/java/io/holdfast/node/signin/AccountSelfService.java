@@ -1,5 +1,6 @@
 package io.holdfast.node.signin;
 
+import io.holdfast.common.Retry;
 import io.holdfast.node.api.AccountView;
 import io.holdfast.node.api.PeopleApi;
 import io.holdfast.node.api.PortalApi;
@@ -13,7 +14,6 @@ import io.holdfast.web.page.SignInDeniedException;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 
 /**
@@ -24,7 +24,7 @@ import java.util.function.BiConsumer;
 public final class AccountSelfService {
     private static final Duration DRAFT_TTL = Duration.ofMinutes(30);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
-    private static final int MAX_POLLS = 100;
+    private static final Duration MAX_COPY_WAIT = Duration.ofSeconds(5);
 
     private final SignInService signInService;
     private final SessionManager sessions;
@@ -146,15 +146,11 @@ public final class AccountSelfService {
                         old.id(), old.name(), JoinToken.digest(old.field(UserAccount.SECRETS_FIELD)), next.fields()));
         // The leader has committed the change. Wait for this node's copy, which the next page
         // reads.
-        for (int i = 0;
-                i < MAX_POLLS
-                        && sessions.accountStore
-                                .account(old.id())
-                                .flatMap(a -> a.openSecrets(opener))
-                                .isEmpty();
-                i++) {
-            LockSupport.parkNanos(POLL_INTERVAL.toNanos());
-        }
+        var _ = Retry.upTo(MAX_COPY_WAIT, POLL_INTERVAL)
+                .until(() -> sessions.accountStore
+                        .account(old.id())
+                        .flatMap(a -> a.openSecrets(opener))
+                        .isPresent());
         return signInService.issueCookies(next, opener);
     }
 }

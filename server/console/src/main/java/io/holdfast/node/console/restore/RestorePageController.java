@@ -1,5 +1,6 @@
 package io.holdfast.node.console.restore;
 
+import io.holdfast.common.Retry;
 import io.holdfast.common.Uuids;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.JobView;
@@ -160,10 +161,9 @@ class RestorePageController {
         JobView job = request.api()
                 .startRestore(plan.toRequest(
                         dryRun, id, grants.getOrCreate(request, plan.selection().piece(), plan.client())));
-        long end = System.nanoTime() + SHORT_JOB_WAIT.toNanos();
+        Retry retry = Retry.upTo(SHORT_JOB_WAIT, POLL_INTERVAL);
         try {
-            while (job.state() == JobView.State.OPEN && System.nanoTime() < end) {
-                Thread.sleep(POLL_INTERVAL);
+            while (job.state() == JobView.State.OPEN && retry.pause()) {
                 job = request.api().job(job.id());
             }
         } catch (ApiException e) {
