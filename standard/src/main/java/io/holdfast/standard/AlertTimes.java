@@ -9,7 +9,6 @@ import java.time.LocalTime;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.time.temporal.TemporalAdjusters;
-import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -22,8 +21,6 @@ import java.util.regex.Pattern;
  * @param at the time of day of a report
  */
 public record AlertTimes(Optional<Duration> remind, Optional<Report> report, LocalTime at, ZoneId zone) {
-    /** The resource fields that hold these settings. */
-    public static final List<String> FIELDS = List.of("remind", "report", "reportAt");
 
     private static final String OFF = "off";
     private static final Pattern REPORT_TIME_PATTERN = Pattern.compile("([01]?\\d|2[0-3]):([0-5]\\d)(?: +(\\S+))?");

@@ -142,11 +142,6 @@ public sealed interface Json {
         return new Num(BigDecimal.valueOf(value));
     }
 
-    /** A decimal number. @throws NumberFormatException when it is infinite or not a number */
-    static Json of(double value) {
-        return new Num(BigDecimal.valueOf(value));
-    }
-
     static Json of(boolean value) {
         return value ? Bool.TRUE : Bool.FALSE;
     }
@@ -190,10 +185,6 @@ public sealed interface Json {
         }
 
         public Builder put(String key, long value) {
-            return put(key, of(value));
-        }
-
-        public Builder put(String key, double value) {
             return put(key, of(value));
         }
 

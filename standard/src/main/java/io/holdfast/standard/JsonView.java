@@ -88,10 +88,6 @@ public record JsonView(Json value, String path) {
         }
     }
 
-    public double doubleValue() {
-        return number().doubleValue();
-    }
-
     public boolean bool() {
         if (value instanceof Json.Bool bool) {
             return bool == Json.Bool.TRUE;

@@ -34,14 +34,6 @@ public final class Problems {
         }
     }
 
-    public void add(FormatException problem) {
-        errors.add(problem);
-    }
-
-    public List<FormatException> found() {
-        return List.copyOf(errors);
-    }
-
     public void throwIfAny() {
         if (errors.size() == 1) {
             throw errors.getFirst();

@@ -248,26 +248,6 @@ class FormatsTest {
     }
 
     @Test
-    void catalogRecordsReadBack() {
-        CatalogRecord row = new CatalogRecord(
-                ID,
-                ID,
-                "crit",
-                "/home",
-                "files/full",
-                "acme",
-                "h:1?READ?/x",
-                5,
-                Long.MAX_VALUE,
-                7,
-                "main",
-                Map.of("job", "j"));
-        Json json = Json.parse(CatalogRecordFormat.toJson(row).print());
-        assertThat(CatalogRecordFormat.fromJson(json)).isEqualTo(row);
-        assertThat(json.print()).doesNotContain("expiry");
-    }
-
-    @Test
     void uuid7HasVersionVariantAndTimeOrder() {
         UUID first = Uuid7.of(1_700_000_000_000L, -1, -1);
         UUID second = Uuid7.of(1_700_000_000_001L, 0, 0);

@@ -3,6 +3,7 @@ package io.holdfast.standard;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -105,7 +106,7 @@ class JsonTest {
             case 0 -> Json.Null.NULL;
             case 1 -> Json.of(random.nextBoolean());
             case 2 -> Json.of(random.nextLong());
-            case 3 -> Json.of(random.nextDouble() * 1e6);
+            case 3 -> new Json.Num(BigDecimal.valueOf(random.nextDouble() * 1e6));
             case 4 -> Json.of(string(random));
             case 5 -> {
                 List<Json> items = new ArrayList<>();

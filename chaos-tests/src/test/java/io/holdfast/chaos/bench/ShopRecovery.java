@@ -168,8 +168,8 @@ final class ShopRecovery implements AutoCloseable {
                     .flatMap(client -> client.optional("wal").stream())
                     .flatMap(wal -> wal.list().stream())
                     .flatMap(wal -> wal.optional("protectedSeconds").stream())
-                    .anyMatch(age ->
-                            asked.minusMillis((long) (age.doubleValue() * 1000)).isAfter(now));
+                    .anyMatch(age -> asked.minusMillis((long) (age.number().doubleValue() * 1000))
+                            .isAfter(now));
         });
     }
 

@@ -99,7 +99,7 @@ class WalShippingIT {
         return client.list("wal")
                 .getFirst()
                 .optional(field)
-                .map(age -> before.minusMillis((long) (age.doubleValue() * 1000)));
+                .map(age -> before.minusMillis((long) (age.number().doubleValue() * 1000)));
     }
 
     private static void awaitProtected() throws Exception {

@@ -23,6 +23,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.Collections;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
@@ -148,7 +149,8 @@ class ChunkStorePowerLossIT {
                                 .isTrue();
                         assertThat(decoder.data(chunk, store.read(chunk.id()))).isEqualTo(plain);
                     } else {
-                        PieceHeader header = PieceHeader.parse(store.read(ChunkId.parse(what)));
+                        PieceHeader header = PieceHeader.parse(
+                                store.read(ChunkId.of(HexFormat.of().parseHex(what))));
                         assertThat(store.commitPiece(SESSION, header.frame())).isEmpty();
                         assertThat(manifests.root(header.open(keys())).subtree())
                                 .isPresent();

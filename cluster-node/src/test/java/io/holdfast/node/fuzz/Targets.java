@@ -61,7 +61,6 @@ import io.holdfast.replication.state.UnknownVersionException;
 import io.holdfast.standard.AlertResource;
 import io.holdfast.standard.AuditEntry;
 import io.holdfast.standard.BackupWindow;
-import io.holdfast.standard.CatalogRecordFormat;
 import io.holdfast.standard.Chunking;
 import io.holdfast.standard.CronSchedule;
 import io.holdfast.standard.Deed;
@@ -370,12 +369,6 @@ final class Targets {
         text("window", BackupWindow::parse, "22:00-06:00");
         text("pool-map", PoolMap::parse, "2 l1@10.0.0.1:3456,l4@[::1]:3456 " + "01".repeat(PoolMap.PARTITIONS / 2));
         text("peer-uri", PeerIdentity::parse, "holdfast://" + ID + "/operator/ada");
-        text("catalog-record", text -> CatalogRecordFormat.fromJson(Json.parse(text)), """
-                {"piece":"%1$s","client":"%1$s","clientName":"crit","dataPiece":"/data","type":"full",\
-                "owner":"ada","location":"127.10.11.44:6543?WRITE:IP:127.10.11.45,dedupe?/x",\
-                "backupTimeMicros":1700000000000000,"expiryMicros":1800000000000000,"sizeBytes":7,\
-                "originCatalog":"main","optional":{"job":"%1$s"}}\
-                """.formatted(ID));
         text("resource", text -> ResourceFormat.fromJson(Json.parse(text)), """
                 {"id":"%s","domain":"","category":"critical","name":"crit","type":"client",\
                 "info":{"address":"127.10.11.22:3456","source":"/data"},"catalog":"main","optional":{}}\

@@ -123,7 +123,12 @@ public final class ServedCluster implements AutoCloseable {
                     .service(new DialInService((_, _) -> Optional.empty()), DialInService.ROLES)
                     .start();
             agent = AgentServer.start(new AgentConfig(
-                    AGENT, folder.resolve("agent/data"), folder.resolve("agent/identity"), Optional.empty(), 1));
+                    AGENT,
+                    folder.resolve("agent/data"),
+                    folder.resolve("agent/identity"),
+                    Optional.empty(),
+                    1,
+                    List.of()));
         } catch (IOException | RuntimeException e) {
             node.close();
             throw e;

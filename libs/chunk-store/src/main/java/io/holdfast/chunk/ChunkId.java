@@ -30,14 +30,6 @@ public final class ChunkId implements Comparable<ChunkId> {
         return new ChunkId(Arrays.copyOfRange(bytes, offset, offset + length));
     }
 
-    /** Reads 64 hexadecimal digits. */
-    public static ChunkId parse(String hex) {
-        if (hex.length() != 2 * BYTES) {
-            throw new FormatException("chunk id", hex, "64 hexadecimal digits");
-        }
-        return new ChunkId(HexFormat.of().parseHex(hex));
-    }
-
     public byte[] bytes() {
         return bytes.clone();
     }

@@ -94,16 +94,6 @@ public final class ClientKeys {
         return new ClientKeys(domain, client, domainSecret.clone(), clientSecrets, slot);
     }
 
-    /** Returns a copy with a new client secret for future backups. Older secrets are kept to read older backups. */
-    public ClientKeys rotated(PublicKey recoveryKey, SecureRandom random) {
-        TreeMap<Integer, byte[]> next = new TreeMap<>();
-        clientSecrets.forEach((epoch, secret) -> next.put(epoch, secret.clone()));
-        byte[] secret = newSecret(random);
-        next.put(epoch() + 1, secret);
-        byte[] slot = recoverySlot(client, secret, recoveryKey, random);
-        return new ClientKeys(domain, client, domainSecret.clone(), next, slot);
-    }
-
     /** Returns the client secrets plus one derived per salt. Deriving a secret requires both its salt and the previous secret. */
     private SortedMap<Integer, byte[]> withDerivedSecrets(List<byte[]> salts) {
         TreeMap<Integer, byte[]> next = new TreeMap<>(clientSecrets);
@@ -113,15 +103,6 @@ public final class ClientKeys {
             next.put(next.lastKey() + 1, mac.doFinal(salt));
         }
         return next;
-    }
-
-    /**
-     * Returns a copy for another dedup domain. The client secrets are kept, so older backups stay readable.
-     *
-     * @param recoveryKey public half of that domain's recovery key
-     */
-    public ClientKeys movedTo(UUID newDomain, byte[] domainSecret, PublicKey recoveryKey, SecureRandom random) {
-        return movedTo(newDomain, domainSecret, recoveryKey, List.of(), random);
     }
 
     /** Returns a copy for another dedup domain, with one new client secret per salt. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.standard.FormatException;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
@@ -25,7 +26,12 @@ class ClientKeysTest {
         ClientKeys keys = Samples.keys();
         Reference root = Samples.reference(1);
         PieceHeader before = Samples.piece(root);
-        ClientKeys next = ClientKeys.parse(keys.rotated(Samples.RECOVERY.getPublic(), Samples.secureRandom(4))
+        ClientKeys next = ClientKeys.parse(keys.movedTo(
+                        keys.domain(),
+                        keys.domainSecret(),
+                        Samples.RECOVERY.getPublic(),
+                        List.of(new byte[32]),
+                        Samples.secureRandom(4))
                 .encoded());
         assertThat(next.epoch()).isEqualTo(2);
         assertThat(before.open(next)).isEqualTo(root);

@@ -238,7 +238,7 @@ class MariaDbIT extends DatabaseServers {
         SecureRandom random = new SecureRandom();
         ClientKeys shared = client.fixture.keys;
         client.fixture.keys =
-                shared.movedTo(payroll, ClientKeys.newSecret(random), TestKeys.RECOVERY.getPublic(), random);
+                shared.movedTo(payroll, ClientKeys.newSecret(random), TestKeys.RECOVERY.getPublic(), List.of(), random);
 
         Outcome second;
         try {

@@ -200,7 +200,8 @@ final class SizeBenchmark {
                 List.of(),
                 cache,
                 4,
-                PieceWriter.Beside.NOTHING);
+                PieceWriter.Beside.NOTHING,
+                false);
         try (storage) {
             // The clock is ahead, because files that have just changed are not cached.
             BackupJob.Result result = new BackupJob(

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param rpo its compliance with the RPO of its policy; absent without one
  * @param rto its compliance with the RTO of its policy; absent without one
  * @param quota its compliance with its quota; absent without one
- * @param facts a summary of its resource, for lists; absent from an older node
+ * @param facts a summary of its resource, for lists
  * @param connected whether a roaming client's agent has a connection to the leader; absent for other clients
  * @param wal of each PostgreSQL server whose WAL is shipped; absent if there is none
  * @param refused why the leader refuses a roaming client's agent; absent if it does not
@@ -31,7 +31,7 @@ public record ClientView(
         @Nullable Rpo rpo,
         @Nullable Rto rto,
         @Nullable Quota quota,
-        @Nullable Facts facts,
+        Facts facts,
         @Nullable Boolean connected,
         @Nullable List<Wal> wal,
         @Nullable String refused) {

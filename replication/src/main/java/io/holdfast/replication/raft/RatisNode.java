@@ -154,10 +154,6 @@ final class RatisNode {
         return started;
     }
 
-    String nodeId() {
-        return nodeId;
-    }
-
     RaftPeerId self() {
         return self;
     }

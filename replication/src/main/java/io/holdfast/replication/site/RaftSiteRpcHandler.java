@@ -16,7 +16,6 @@ import io.holdfast.transport.epoch.EpochGuard;
 import io.holdfast.transport.epoch.StaleEpochException;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -145,14 +144,6 @@ public class RaftSiteRpcHandler implements SiteRpcHandler {
             host.createLineage(spec);
         }
         return host.appliedIndex(spec.lineage());
-    }
-
-    @Override
-    public Optional<Path> closeLineage(UUID lineage, Epoch epoch, String reason)
-            throws IOException, StaleEpochException {
-        raisePromise(epoch);
-        ackSender.forget(lineage);
-        return host.closeLineage(lineage);
     }
 
     @Override

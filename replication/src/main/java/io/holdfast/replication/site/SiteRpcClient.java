@@ -7,7 +7,6 @@ import io.grpc.Channel;
 import io.grpc.stub.StreamObserver;
 import io.holdfast.modeswitch.SiteAck;
 import io.holdfast.replication.proto.site.v1.AckReply;
-import io.holdfast.replication.proto.site.v1.CloseLineageRequest;
 import io.holdfast.replication.proto.site.v1.DescribeRequest;
 import io.holdfast.replication.proto.site.v1.HandOverRequest;
 import io.holdfast.replication.proto.site.v1.OpenLineageRequest;
@@ -105,19 +104,6 @@ public final class SiteRpcClient {
                 .setEpoch(epoch.encoded())
                 .setJoin(join);
         return call(() -> stub(1).openLineage(request.build()).getAppliedIndex());
-    }
-
-    /**
-     * Asks the peer to close and archive a lineage.
-     *
-     * @return the archive path at the peer; empty if it had no such lineage
-     */
-    public String closeLineage(UUID lineage, Epoch epoch, String reason) throws RemoteException {
-        var request = CloseLineageRequest.newBuilder()
-                .setLineage(WireCodec.bytes(lineage))
-                .setEpoch(epoch.encoded())
-                .setReason(reason);
-        return call(() -> stub(1).closeLineage(request.build()).getArchive());
     }
 
     /** Offers the completed jobs of a superseded lineage for merging. Idempotent. */

@@ -9,7 +9,6 @@ import io.holdfast.replication.state.LogTail;
 import io.holdfast.standard.Epoch;
 import io.holdfast.transport.epoch.StaleEpochException;
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -59,13 +58,6 @@ public interface SiteRpcHandler {
      * @return the locally applied index; -1 for none
      */
     long openLineage(RaftGroupSpec spec, Epoch epoch, boolean join) throws IOException, StaleEpochException;
-
-    /**
-     * Closes and archives a lineage.
-     *
-     * @return the archive path; empty if the lineage was not here
-     */
-    Optional<Path> closeLineage(UUID lineage, Epoch epoch, String reason) throws IOException, StaleEpochException;
 
     /** Records the jobs that a returned site had completed. Served by the leader. */
     JobMergeResult mergeJobs(Epoch epoch, UUID fromLineage, List<JobRecord> jobs)

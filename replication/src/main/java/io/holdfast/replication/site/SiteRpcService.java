@@ -8,8 +8,6 @@ import io.grpc.stub.StreamObserver;
 import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.replication.proto.site.v1.AckReply;
-import io.holdfast.replication.proto.site.v1.CloseLineageReply;
-import io.holdfast.replication.proto.site.v1.CloseLineageRequest;
 import io.holdfast.replication.proto.site.v1.DescribeReply;
 import io.holdfast.replication.proto.site.v1.DescribeRequest;
 import io.holdfast.replication.proto.site.v1.HandOverReply;
@@ -184,18 +182,6 @@ public final class SiteRpcService extends SiteGrpc.SiteImplBase {
             Epoch epoch = requireEpoch(request.getEpoch(), "epoch");
             long applied = handler.openLineage(spec, epoch, request.getJoin());
             return OpenLineageReply.newBuilder().setAppliedIndex(applied).build();
-        });
-    }
-
-    @Override
-    public void closeLineage(CloseLineageRequest request, StreamObserver<CloseLineageReply> responses) {
-        respond(responses, () -> {
-            UUID lineage = WireCodec.uuid(request.getLineage(), "lineage");
-            Epoch epoch = requireEpoch(request.getEpoch(), "epoch");
-            var archive = handler.closeLineage(lineage, epoch, request.getReason());
-            return CloseLineageReply.newBuilder()
-                    .setArchive(archive.map(Object::toString).orElse(""))
-                    .build();
         });
     }
 

@@ -239,22 +239,6 @@ public final class LogTail {
         return base.applyAll(entries);
     }
 
-    /**
-     * Returns the epoch change that forks a new lineage off this tail.
-     *
-     * @param lastContactMicros when the other site was last heard from, epoch microseconds; 0 for never
-     */
-    public StateCommand.EpochChange fork(
-            Epoch epoch,
-            UUID newLineage,
-            EpochChangeKind kind,
-            String reason,
-            String operator,
-            long lastContactMicros) {
-        return seed(epoch, newLineage, kind, reason, operator, lastContactMicros)
-                .change();
-    }
-
     /** Returns the seed of a new lineage: this tail's final state, and the epoch change that forks it. */
     public SeedSnapshot seed(
             Epoch epoch,

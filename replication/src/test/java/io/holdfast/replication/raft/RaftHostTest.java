@@ -249,13 +249,15 @@ class RaftHostTest {
         assertThat(tail.lastIndex()).isGreaterThanOrEqualTo(open.index());
         ClusterState seed = tail.materialize();
         assertThat(seed.jobs()).isEqualTo(protectedState.jobs());
-        String archive = dr.ask(dr).closeLineage(LINEAGE1, E2, "failover");
-        assertThat(Path.of(archive).resolve("current")).isDirectory();
+        Path archive = dr.host.closeLineage(LINEAGE1).orElseThrow();
+        assertThat(archive.resolve("current")).isDirectory();
         dr.ask(dr).openLineage(new RaftGroupSpec(LINEAGE2, List.of(d1.member(true, 1))), E2, false);
         d1.host.seed(
                 LINEAGE2,
                 SeedSnapshot.of(
-                        seed, tail.fork(E2, LINEAGE2, EpochChangeKind.FORCED, "failover: site lost", "alice", 0)));
+                        seed,
+                        tail.seed(E2, LINEAGE2, EpochChangeKind.FORCED, "failover: site lost", "alice", 0)
+                                .change()));
         assertThat(d1.state(LINEAGE2).epoch()).isEqualTo(E2);
         assertThat(d1.state(LINEAGE2).job(Samples.id(20)).orElseThrow().isProtected())
                 .isTrue();
@@ -265,7 +267,10 @@ class RaftHostTest {
         // again, because its outcome might have been unknown: refused, nothing changes
         assertThatThrownBy(() -> d1.host.seed(
                         LINEAGE2,
-                        SeedSnapshot.of(seed, tail.fork(E2, LINEAGE2, EpochChangeKind.FORCED, "again", "alice", 0))))
+                        SeedSnapshot.of(
+                                seed,
+                                tail.seed(E2, LINEAGE2, EpochChangeKind.FORCED, "again", "alice", 0)
+                                        .change())))
                 .isInstanceOf(CommandRefusedException.class);
 
         // local returns: Raft lets it write into its own past, epochs do not
@@ -355,8 +360,10 @@ class RaftHostTest {
         l1.host.seed(
                 LINEAGE3,
                 SeedSnapshot.of(
-                        homeState, drained.fork(E3, LINEAGE3, EpochChangeKind.PLANNED, "switchover", "alice", 0)));
-        l1.ask(d1).closeLineage(LINEAGE2, E3, "switchover");
+                        homeState,
+                        drained.seed(E3, LINEAGE3, EpochChangeKind.PLANNED, "switchover", "alice", 0)
+                                .change()));
+        d1.host.closeLineage(LINEAGE2);
         l1.ask(d1).openLineage(third, E3, true);
         caughtUp(d1, l1, LINEAGE3);
         assertThat(d1.state(LINEAGE3)).isEqualTo(l1.state(LINEAGE3));

@@ -130,7 +130,7 @@ class SixNodesTest {
                         dr.get(1).member(true, 1),
                         dr.get(2).member(true, 1)));
         for (TestNode d : dr) {
-            dr.get(0).ask(d).closeLineage(LINEAGE1, E2, "failover");
+            d.host.closeLineage(LINEAGE1);
             dr.get(0).ask(d).openLineage(second, E2, false);
         }
         dr.get(0)
@@ -139,7 +139,8 @@ class SixNodesTest {
                         LINEAGE2,
                         SeedSnapshot.of(
                                 seed,
-                                tail.fork(E2, LINEAGE2, EpochChangeKind.FORCED, "failover: site lost", "alice", 0)));
+                                tail.seed(E2, LINEAGE2, EpochChangeKind.FORCED, "failover: site lost", "alice", 0)
+                                        .change()));
         CommittedWrite atDr = write(dr.get(2), LINEAGE2, E2, Samples.opened(21));
         assertThat(atDr.requireDone()).isZero();
         for (TestNode d : dr) {

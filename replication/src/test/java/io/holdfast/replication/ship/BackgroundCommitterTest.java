@@ -23,7 +23,7 @@ class BackgroundCommitterTest {
     private boolean commitsJustInTime(TestFrames.Piece piece) throws IOException {
         return commits.commit(
                         PieceHeader.parse(piece.header()),
-                        new StorageSession(UUID.randomUUID(), UUID.randomUUID()),
+                        new StorageSession(UUID.randomUUID(), UUID.randomUUID(), false, Duration.ZERO),
                         () -> {
                             now.addAndGet(PATIENCE.toNanos() - 1);
                             return List.of();
@@ -52,7 +52,7 @@ class BackgroundCommitterTest {
                 RpcErrors.status(ErrorDetail.Code.UNAVAILABLE, "still verifying backup", "Try again later", null));
         assertThat(commits.commit(
                         PieceHeader.parse(TestFrames.ofAnother(1, 1).header()),
-                        new StorageSession(UUID.randomUUID(), UUID.randomUUID()),
+                        new StorageSession(UUID.randomUUID(), UUID.randomUUID(), false, Duration.ZERO),
                         () -> {
                             throw busy;
                         }))

@@ -47,8 +47,9 @@ class LogTailTest {
                 entry(2, 3, Samples.completed(20)));
         ClusterState state = tail.materialize();
         assertThat(state.unprotectedPieces()).hasSize(1);
-        StateCommand.EpochChange fork =
-                tail.fork(Samples.SECOND, Samples.id(3), EpochChangeKind.FORCED, "failover", "alice", 0);
+        StateCommand.EpochChange fork = tail.seed(
+                        Samples.SECOND, Samples.id(3), EpochChangeKind.FORCED, "failover", "alice", 0)
+                .change();
         assertThat(fork.forkTerm()).isEqualTo(2);
         assertThat(fork.forkIndex()).isEqualTo(3);
         assertThat(fork.forkHash()).isEqualTo(seedState(tail, Samples.SECOND).hash());

@@ -9,7 +9,6 @@ import io.holdfast.node.cli.support.CliFormat;
 import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.ExitCode;
-import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Resource;
 import java.util.HashMap;
 import java.util.List;
@@ -45,22 +44,6 @@ public final class ClientListCommand extends ApiCommand {
             @Nullable Boolean connected,
             @Nullable List<ClientView.Wal> wal,
             @Nullable String refused) {
-        ClientView view() {
-            return new ClientView(
-                    client.id(),
-                    client.name(),
-                    lastBackup,
-                    nextBackup,
-                    idle,
-                    rpo,
-                    rto,
-                    quota,
-                    ClientView.Facts.of(ClientResource.of(client.toResource()), revoked),
-                    connected,
-                    wal,
-                    refused);
-        }
-
         static Listed of(ResourceView client, Optional<ClientView> backups) {
             return new Listed(
                     client,
@@ -99,7 +82,7 @@ public final class ClientListCommand extends ApiCommand {
     @Override
     public int run(ClusterClient cluster, CommandOutput output) {
         List<ClientView> all = cluster.read(api -> api.clients());
-        if (!output.isJson() && all.stream().allMatch(client -> client.facts() != null)) {
+        if (!output.isJson()) {
             output.result(all, formatTable(all));
             return ExitCode.DONE;
         }
@@ -108,11 +91,7 @@ public final class ClientListCommand extends ApiCommand {
         List<Listed> clients = cluster.resources(Resource.Type.CLIENT).stream()
                 .map(r -> Listed.of(r, Optional.ofNullable(backups.get(r.id()))))
                 .toList();
-        output.result(
-                clients,
-                output.isJson()
-                        ? ""
-                        : formatTable(clients.stream().map(Listed::view).toList()));
+        output.result(clients, "");
         return ExitCode.DONE;
     }
 
@@ -138,7 +117,7 @@ public final class ClientListCommand extends ApiCommand {
                 "CATEGORY",
                 "OWNER");
         for (ClientView listed : clients) {
-            ClientView.Facts client = Objects.requireNonNull(listed.facts());
+            ClientView.Facts client = listed.facts();
             table.row(
                     listed.name() + (client.revoked() ? " (revoked)" : ""),
                     listed.lastBackup() == null ? "never" : CliFormat.time(listed.lastBackup()),

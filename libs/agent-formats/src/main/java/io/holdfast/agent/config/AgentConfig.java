@@ -62,11 +62,6 @@ public record AgentConfig(
     private static final Set<String> KEYS =
             Set.of("listen", "dataDir", "identityDir", "clusterId", "workers", "servers");
 
-    /** Creates the configuration of a non-roaming agent. */
-    public AgentConfig(Endpoint listen, Path dataDir, Path identityDir, Optional<UUID> clusterId, int workers) {
-        this(listen, dataDir, identityDir, clusterId, workers, List.of());
-    }
-
     public static InetSocketAddress loopback(int port) {
         return new InetSocketAddress(InetAddress.ofLiteral(LOOPBACK), port);
     }

@@ -34,7 +34,8 @@ class AgentConfigTest {
                         dir.resolve("data"),
                         Path.of("/id"),
                         Optional.of(UUID.fromString("01980f2c-0000-7000-8000-000000000001")),
-                        3));
+                        3,
+                        List.of()));
     }
 
     @Test

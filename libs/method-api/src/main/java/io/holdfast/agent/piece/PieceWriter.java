@@ -346,11 +346,6 @@ public final class PieceWriter {
             return small(plain, length, before::get);
         }
 
-        /** Stores a disk block as one chunk. Does not retain the array. */
-        public KnownChunk block(byte[] plain, int length) {
-            return small(plain, length, Earlier.NONE);
-        }
-
         /** Returns a pipeline that appends to {@code chunks}, for a source that cuts its own and counts what it reads. */
         public ChunkPipeline pipeline(List<KnownChunk> chunks) {
             return new ChunkPipeline(uploader, sealers, chunks);
@@ -381,12 +376,6 @@ public final class PieceWriter {
             }
             pipeline.finish();
             return bytes;
-        }
-
-        /** Chunks and stores a stream, reusing earlier chunks with the same fingerprints. */
-        public long stream(InputStream in, Map<ByteBuffer, Reference> before, List<KnownChunk> chunks)
-                throws IOException {
-            return stream(in, before::get, chunks);
         }
 
         /** Writes the manifest node of a folder, whose entries are sorted by name as unsigned bytes. */

@@ -21,7 +21,7 @@ class RemoteStorageTest {
     private final StorageTarget unreachableOnceOpen = (StorageTarget) Proxy.newProxyInstance(
             getClass().getClassLoader(), new Class<?>[] {StorageTarget.class}, (_, method, _) -> {
                 if (method.getName().equals("openSession")) {
-                    return new StorageSession(UUID.randomUUID(), UUID.randomUUID());
+                    return new StorageSession(UUID.randomUUID(), UUID.randomUUID(), false, Duration.ZERO);
                 }
                 if (method.getName().equals("keepAlive")) {
                     keptAliveBy.add(Thread.currentThread());

@@ -82,36 +82,6 @@ public final class BackupJob {
             int workers,
             PieceWriter.Beside beside,
             boolean isSystem) {
-        /** Creates the spec of a backup that is limited to its sources. */
-        public Spec(
-                UUID job,
-                long epoch,
-                CatalogRecord record,
-                byte[] source,
-                boolean incremental,
-                Chunking chunking,
-                List<String> sources,
-                FileScanner.Rules rules,
-                List<String> mounted,
-                Path cacheFolder,
-                int workers,
-                PieceWriter.Beside beside) {
-            this(
-                    job,
-                    epoch,
-                    record,
-                    source,
-                    incremental,
-                    chunking,
-                    sources,
-                    rules,
-                    mounted,
-                    cacheFolder,
-                    workers,
-                    beside,
-                    false);
-        }
-
         public Spec {
             sources = List.copyOf(sources);
             mounted = List.copyOf(mounted);

@@ -89,10 +89,6 @@ public final class RestorePreview {
         }
     }
 
-    public RestorePreview(RestoreJob.Spec spec, PieceKey key, FrameSource storage, JobMonitor monitor) {
-        this(spec, key, storage, monitor, null, Changes.IGNORED);
-    }
-
     RestorePreview(
             RestoreJob.Spec spec,
             PieceKey key,

@@ -87,7 +87,8 @@ final class TestJobs {
                 mounted,
                 cache,
                 3,
-                PieceWriter.Beside.NOTHING);
+                PieceWriter.Beside.NOTHING,
+                false);
     }
 
     RestoreJob.Result restore(ChunkId header, Path target, boolean overwrite) throws Exception {
@@ -124,7 +125,14 @@ final class TestJobs {
     RestorePreview.Result preview(ChunkId header, Path target, Overwrite overwrite) throws Exception {
         log.clear();
         monitor = new JobMonitor((level, path, text) -> log.add(level + " " + path + ": " + text));
-        return new RestorePreview(spec(header, target, overwrite), found -> found.open(keys), storage, monitor).run();
+        return new RestorePreview(
+                        spec(header, target, overwrite),
+                        found -> found.open(keys),
+                        storage,
+                        monitor,
+                        null,
+                        RestorePreview.Changes.IGNORED)
+                .run();
     }
 
     private RestoreJob.Spec spec(ChunkId header, Path target, Overwrite overwrite) {

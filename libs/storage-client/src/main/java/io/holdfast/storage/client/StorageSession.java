@@ -11,9 +11,4 @@ import java.util.UUID;
  * @param needsGrants whether each request with frames must wait for the storage's grant
  * @param idleTimeout after which the storage ends an unused session; zero if unknown
  */
-public record StorageSession(UUID id, UUID storeIncarnation, boolean needsGrants, Duration idleTimeout) {
-    /** Creates a session without grants or a known idle timeout. */
-    public StorageSession(UUID id, UUID storeIncarnation) {
-        this(id, storeIncarnation, false, Duration.ZERO);
-    }
-}
+public record StorageSession(UUID id, UUID storeIncarnation, boolean needsGrants, Duration idleTimeout) {}

@@ -48,19 +48,6 @@ record AlertMessage(
         resolved = resolved.stream().sorted(AlertLine.ORDER).toList();
     }
 
-    /** Creates a message that is not a reminder. */
-    AlertMessage(
-            UUID id,
-            String cluster,
-            String node,
-            String alert,
-            List<AlertLine> newProblems,
-            List<AlertLine> resolved,
-            List<String> stillOpen,
-            boolean clusterWide) {
-        this(id, cluster, node, alert, newProblems, resolved, stillOpen, clusterWide, false);
-    }
-
     boolean isAllClear() {
         return clusterWide && newProblems.isEmpty() && stillOpen.isEmpty();
     }

@@ -81,7 +81,7 @@ class MultiChannelAlertTransportTest {
     private Duration limit = Duration.ofMinutes(2);
 
     private static AlertMessage letter(List<AlertLine> news) {
-        return new AlertMessage(new UUID(1, 2), "acme", "l1", "ops", news, List.of(), List.of(), true);
+        return new AlertMessage(new UUID(1, 2), "acme", "l1", "ops", news, List.of(), List.of(), true, false);
     }
 
     @BeforeEach

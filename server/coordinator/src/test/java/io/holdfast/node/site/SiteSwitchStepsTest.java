@@ -179,7 +179,9 @@ class SiteSwitchStepsTest {
         seed(
                 NEXT,
                 actions.newestTail().materialize(),
-                actions.newestTail().fork(SECOND, NEXT, EpochChangeKind.FORCED, "failover: fire", "ada", 0));
+                actions.newestTail()
+                        .seed(SECOND, NEXT, EpochChangeKind.FORCED, "failover: fire", "ada", 0)
+                        .change());
         assertThat(actions.newestTail().lineage()).isEqualTo(NEXT);
         actions.closeLineages(new UUID(1, 1));
         assertThat(actions.newestTail().lineage()).isEqualTo(NEXT);
@@ -193,7 +195,11 @@ class SiteSwitchStepsTest {
         seedFirst();
         LogTail left = actions.newestTail();
         actions.closeLineages(NEXT);
-        seed(NEXT, left.materialize(), left.fork(SECOND, NEXT, EpochChangeKind.FORCED, "failover: fire", "ada", 0));
+        seed(
+                NEXT,
+                left.materialize(),
+                left.seed(SECOND, NEXT, EpochChangeKind.FORCED, "failover: fire", "ada", 0)
+                        .change());
         actions.closeLineages(TestCluster.LOCAL_LINEAGE);
         Epoch third = new Epoch(3, Site.LOCAL);
         new SiteRoleFile(SiteRole.STANDBY, third, TestCluster.LOCAL_LINEAGE).write(temp.resolve("role.json"));

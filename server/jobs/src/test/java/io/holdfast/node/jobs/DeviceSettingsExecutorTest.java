@@ -14,6 +14,7 @@ import io.holdfast.storage.client.StorageTarget;
 import io.holdfast.transport.wire.RemoteException;
 import java.lang.reflect.Proxy;
 import java.security.SecureRandom;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -26,7 +27,7 @@ class DeviceSettingsExecutorTest {
                 StorageTarget.class.getClassLoader(),
                 new Class<?>[] {StorageTarget.class},
                 (_, method, arguments) -> switch (method.getName()) {
-                    case "replicate" -> new StorageSession(new UUID(1, 1), new UUID(2, 2));
+                    case "replicate" -> new StorageSession(new UUID(1, 1), new UUID(2, 2), false, Duration.ZERO);
                     case "read" ->
                         Stream.of(frames)
                                 .filter(frame -> Frame.id(frame).equals(arguments[1]))

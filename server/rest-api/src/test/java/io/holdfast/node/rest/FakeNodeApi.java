@@ -46,6 +46,7 @@ import io.holdfast.node.api.SuspendedView;
 import io.holdfast.node.api.SwitchoverView;
 import io.holdfast.node.api.VerificationView;
 import io.holdfast.node.init.AgentCertIssuer;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.RevocationResource;
@@ -265,7 +266,18 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
                 resources.stream()
                         .filter(r -> r.type().equals("client"))
                         .map(r -> new ClientView(
-                                r.id(), r.name(), Moment.of(0), null, "idle", null, null, null, null, null, null, null))
+                                r.id(),
+                                r.name(),
+                                Moment.of(0),
+                                null,
+                                "idle",
+                                null,
+                                null,
+                                null,
+                                ClientView.Facts.of(ClientResource.of(r.toResource()), false),
+                                null,
+                                null,
+                                null))
                         .toList());
     }
 

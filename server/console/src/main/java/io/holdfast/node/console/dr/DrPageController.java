@@ -1,7 +1,6 @@
 package io.holdfast.node.console.dr;
 
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.LossLedgerView;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.OutlookView;
@@ -70,8 +69,7 @@ class DrPageController {
     private static boolean hasStandIns(ConsoleRequest request) {
         try {
             return request.api().clients().stream()
-                    .map(ClientView::facts)
-                    .anyMatch(facts -> facts == null || facts.drAddress() != null);
+                    .anyMatch(client -> client.facts().drAddress() != null);
         } catch (ApiException e) {
             return true;
         }

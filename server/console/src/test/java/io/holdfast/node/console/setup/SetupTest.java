@@ -13,6 +13,7 @@ import io.holdfast.node.console.ParsedClientCache;
 import io.holdfast.node.init.AgentPublicKey;
 import io.holdfast.node.init.Invitation;
 import io.holdfast.node.resourcefile.EditableResourceType;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Retention;
 import io.holdfast.standard.ScheduleResource;
@@ -127,7 +128,7 @@ class SetupTest {
                         new ClientView.Rpo("3h", 60, held, 720, null),
                         null,
                         null,
-                        null,
+                        ClientView.Facts.of(ClientResource.of(db1.toResource()), false),
                         null,
                         null,
                         null)));
