@@ -52,7 +52,7 @@ public final class ByteSize {
             }
         }
         throw new FormatException(
-                "size", text, "a number of bytes such as 500MB or 1.5GB, without thousands separators");
+                "size", text, "a number of bytes such as 500MB, 2GB or 1.5TB, without thousands separators");
     }
 
     /** The shortest text that {@link #parse} reads as this number. */

@@ -84,7 +84,7 @@ public sealed interface Json {
      *
      * @param maxChars longest text to accept
      * @throws FormatException with the position in characters: not JSON, too long, nested deeper
-     *     than {@link #MAX_DEPTH}, a key twice in one object, or a number of more than 400 digits
+     *     than {@link #MAX_DEPTH}, a key twice in one object, half a surrogate pair in a key, or a number of more than 400 digits
      */
     static Json parse(String text, int maxChars) {
         return JsonReader.read(text, maxChars, new HashMap<>());

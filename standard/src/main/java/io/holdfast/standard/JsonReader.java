@@ -16,7 +16,7 @@ record JsonReader(String text, JsonParser tokens, Map<String, Integer> keyOffset
     private static final String ERROR_SUBJECT = "JSON text";
 
     /** Jackson's own message is not passed on, because it quotes the text, which may hold a password. */
-    private static final String VALID_SYNTAX = "JSON; look for a missing or surplus comma, quote or bracket";
+    private static final String VALID_SYNTAX = "JSON; look for a missing or surplus comma, colon, quote or bracket";
 
     /** Keeps neither keys nor buffers between texts, since a text may be secret or a stranger's. */
     private static final JsonFactory FACTORY = JsonFactory.builder()

@@ -25,7 +25,7 @@ class JsonTest {
                 .isEqualTo(Long.MIN_VALUE);
     }
 
-    @ParameterizedTest(name = "{0}")
+    @ParameterizedTest(name = "[{0}]")
     @CsvSource(
             delimiter = '|',
             quoteCharacter = '~',
@@ -45,6 +45,7 @@ class JsonTest {
                 "1e99999999999|0|400 digits",
                 "1e999|0|400 digits",
                 "NaN|2|JSON",
+                "{\"\\ude2f\":1}|7|JSON",
             })
     void badTextsNamePositionAndForm(String text, int position, String expected) {
         assertThatThrownBy(() -> Json.parse(text)).isInstanceOfSatisfying(FormatException.class, e -> {
@@ -118,7 +119,7 @@ class JsonTest {
             default -> {
                 Json.Builder out = Json.object();
                 for (int i = random.nextInt(4); i > 0; i--) {
-                    out.put(i + string(random), value(random, depth + 1));
+                    out.put(i + string(random).replaceAll("\\p{Cs}", ""), value(random, depth + 1));
                 }
                 yield out.build();
             }

@@ -84,7 +84,9 @@ class AgentConfigTest {
                         "agent.json:4:3: workers: expected 1 to 16 threads",
                         "agent.json:4:18: unknown key 'colour'; known are [clusterId, dataDir,"
                                 + " identityDir, listen, servers, workers]");
-        assertThat(problems("{\n \"listen\" 5}")).containsExactly("agent.json:2:11: expected ':' after the key");
+        assertThat(problems("{\n \"listen\" 5}"))
+                .containsExactly(
+                        "agent.json:2:11: expected JSON; look for a missing or surplus comma, colon, quote or bracket");
         assertThat(problems("[]")).containsExactly("agent.json:1:1: expected an object, not an array");
         assertThat(problems("")).containsExactly("agent.json:1:1: expected a JSON value");
     }

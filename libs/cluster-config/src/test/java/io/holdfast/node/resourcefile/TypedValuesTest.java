@@ -86,7 +86,7 @@ class TypedValuesTest {
                     CLIENT | critical | WAHR | true or false
                     POLICY | rpo | 1,5 h | 1h30m
                     POLICY | retention | 1,5 years | P30D
-                    POLICY | quota | 1,5TB | 1.5GB
+                    POLICY | quota | 1,5TB | 1.5TB
                     """)
     void refusesWhatIsAmbiguous(EditableResourceType kind, String key, String typed, String advice) {
         assertThatThrownBy(() -> stored(kind, key, typed))
