@@ -57,7 +57,7 @@ public final class Retry {
 
     /** Sleeps until the next attempt is due. Returns false at once if the time is up, so a last attempt follows the limit. */
     public boolean pause() throws InterruptedException {
-        if (Duration.ofNanos(time.nanos() - beganNanos).compareTo(timeout) >= 0) {
+        if (isOver()) {
             return false;
         }
         time.sleep(interval);
@@ -66,12 +66,7 @@ public final class Retry {
 
     /** As {@link #pause}, but an interrupt ends the wait like the time limit. The thread stays interrupted. */
     public boolean tryPause() {
-        try {
-            return pause();
-        } catch (InterruptedException _) {
-            Thread.currentThread().interrupt();
-            return false;
-        }
+        return !isOver() && trySleep(time, interval);
     }
 
     /** Waits for the condition, and returns false if the time limit or an interrupt comes first. */
@@ -82,5 +77,24 @@ public final class Retry {
             }
         }
         return true;
+    }
+
+    /** The pause of a loop without a time limit. Returns false after an interrupt, and the thread stays interrupted. */
+    public static boolean trySleep(Duration length) {
+        return trySleep(Time.SYSTEM, length);
+    }
+
+    private static boolean trySleep(Time time, Duration length) {
+        try {
+            time.sleep(length);
+            return true;
+        } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+            return false;
+        }
+    }
+
+    private boolean isOver() {
+        return Duration.ofNanos(time.nanos() - beganNanos).compareTo(timeout) >= 0;
     }
 }

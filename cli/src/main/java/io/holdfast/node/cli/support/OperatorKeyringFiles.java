@@ -88,7 +88,16 @@ public final class OperatorKeyringFiles {
     }
 
     private static Optional<Keyring> keyringIn(Path file) throws IOException {
-        return Files.isRegularFile(file) ? EncryptedKeyFile.keyring(InputFiles.readText(file)) : Optional.empty();
+        return textOf(file).flatMap(EncryptedKeyFile::keyring);
+    }
+
+    /** Empty for a file that is missing or garbled. Such a copy has no keys to keep up to date, and must not stop a command. */
+    private static Optional<String> textOf(Path file) throws IOException {
+        try {
+            return Files.isRegularFile(file) ? Optional.of(InputFiles.readText(file)) : Optional.empty();
+        } catch (InputFiles.Refused _) {
+            return Optional.empty();
+        }
     }
 
     private static void updateRootKey(Path home, Keyring next) throws IOException {
@@ -107,8 +116,7 @@ public final class OperatorKeyringFiles {
     }
 
     private static Optional<MbrRecoveryKeys> mbrKeys(Path home) throws IOException {
-        Path file = home.resolve(MBR_FILE);
-        return Files.isRegularFile(file) ? MbrRecoveryKeys.fromMbrText(InputFiles.readText(file)) : Optional.empty();
+        return textOf(home.resolve(MBR_FILE)).flatMap(MbrRecoveryKeys::fromMbrText);
     }
 
     private static void writeMbrKeys(Path home, MbrRecoveryKeys next) throws IOException {

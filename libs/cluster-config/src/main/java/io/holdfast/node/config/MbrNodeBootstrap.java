@@ -74,6 +74,11 @@ public final class MbrNodeBootstrap {
                 throw new FormatException("MBR", Files.size(file) + " bytes", "a small file");
             }
             return MbrFormat.parseUnverified(InputFiles.readText(file));
+        } catch (InputFiles.Refused e) {
+            throw new IOException(
+                    "The MBR %s is not usable: it is not UTF-8 text. Name a copy of another node of the same cluster"
+                            .formatted(file),
+                    e);
         } catch (FormatException e) {
             throw new IOException(
                     "The MBR %s is not usable: %s. Name a copy of another node of the same cluster"

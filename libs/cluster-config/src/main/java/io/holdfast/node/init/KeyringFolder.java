@@ -33,7 +33,7 @@ public record KeyringFolder(Path home) {
     public Optional<Keyring> keyring() throws IOException {
         try {
             return EncryptedKeyFile.keyring(InputFiles.readText(file()));
-        } catch (FormatException e) {
+        } catch (FormatException | InputFiles.Refused _) {
             return Optional.empty();
         }
     }

@@ -150,6 +150,9 @@ class MbrNodeBootstrapTest {
         assertThatThrownBy(() -> at(host("d1")).load(file, Optional.empty()))
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("not usable");
+        Files.write(file, new byte[4096]);
+        assertThatThrownBy(() -> at(host("d1")).load(file, Optional.empty()))
+                .hasMessageContainingAll("not usable", "a copy of another node");
         Files.delete(file);
         assertThatThrownBy(() -> at(host("d1")).load(file, Optional.empty()))
                 .isInstanceOf(IOException.class)

@@ -208,4 +208,12 @@ class KeyringTest {
                         key, Pem.certificates(vector.string("root")).getFirst(), RevocationLookup.NONE))
                 .isTrue();
     }
+
+    @Test
+    void aZeroedKeyFileHasNoKeyringAndSoIsWrittenAgain(@TempDir Path home) throws IOException {
+        Path folder = Files.createDirectories(ClusterFolderLayout.memberCaFolder(home));
+        Files.write(folder.resolve("key.sealed"), new byte[4096]);
+
+        assertThat(new KeyringFolder(home).keyring()).isEmpty();
+    }
 }

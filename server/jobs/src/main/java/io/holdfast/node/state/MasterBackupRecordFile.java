@@ -2,6 +2,7 @@ package io.holdfast.node.state;
 
 import io.holdfast.common.DurableFile;
 import io.holdfast.common.InputFiles;
+import io.holdfast.common.Retry;
 import io.holdfast.modeswitch.TopologyChangeSteps;
 import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.init.EscrowedFiles;
@@ -89,6 +90,11 @@ public final class MasterBackupRecordFile implements AutoCloseable {
                     file, identityDir, ClusterFolderLayout.readClusterKey(identityDir), retryDelay, mbr);
             opened.initRecoveryKeys(MbrRecoveryKeys.fromMbrText(text));
             return opened;
+        } catch (InputFiles.Refused e) {
+            throw new IOException(
+                    "The MBR %s is not usable: it is not UTF-8 text. Copy it from another node of the same cluster"
+                            .formatted(file),
+                    e);
         } catch (FormatException e) {
             throw new IOException(
                     "The MBR %s is not usable: %s. Copy it from another node of the same cluster"
@@ -180,22 +186,17 @@ public final class MasterBackupRecordFile implements AutoCloseable {
     }
 
     private void retryUntilWritten() {
-        try {
-            while (true) {
-                Thread.sleep(retryDelay);
-                synchronized (this) {
-                    if (closed) {
-                        return;
-                    }
-                    if (write()) {
-                        LOG.info("The MBR file {} is up to date again", file);
-                        retryThread = null;
-                        return;
-                    }
+        while (Retry.trySleep(retryDelay)) {
+            synchronized (this) {
+                if (closed) {
+                    return;
+                }
+                if (write()) {
+                    LOG.info("The MBR file {} is up to date again", file);
+                    retryThread = null;
+                    return;
                 }
             }
-        } catch (InterruptedException e) {
-            LOG.debug("no further attempt to write {}", file);
         }
     }
 
