@@ -1,6 +1,7 @@
 package io.holdfast.node.server;
 
 import io.holdfast.common.OwnedThreads;
+import io.holdfast.common.Retry;
 import io.holdfast.modeswitch.ReplicationState;
 import io.holdfast.modeswitch.SiteAckTracker;
 import io.holdfast.modeswitch.SiteEvent;
@@ -291,19 +292,10 @@ public final class LeaderBackgroundTasks implements SiteDependencies.Services, R
             } catch (RuntimeException | OutOfMemoryError e) {
                 // Running out of direct memory does not end the process.
                 LOG.warn("{}: {}", task.name(), e.toString(), e);
-                if (!sleepQuietly(SLOW_INTERVAL)) {
+                if (!Retry.trySleep(SLOW_INTERVAL)) {
                     return;
                 }
             }
-        }
-    }
-
-    private static boolean sleepQuietly(Duration time) {
-        try {
-            Thread.sleep(time);
-            return true;
-        } catch (InterruptedException e) {
-            return false;
         }
     }
 
@@ -322,7 +314,7 @@ public final class LeaderBackgroundTasks implements SiteDependencies.Services, R
             } catch (RuntimeException e) {
                 LOG.error("Cannot create the initial Raft group", e);
             }
-            if (!sleepQuietly(SLOW_INTERVAL)) {
+            if (!Retry.trySleep(SLOW_INTERVAL)) {
                 return;
             }
         }

@@ -1,5 +1,6 @@
 package io.holdfast.agent.service;
 
+import io.holdfast.common.Retry;
 import java.time.Duration;
 
 /**
@@ -32,16 +33,11 @@ final class HeapTrimmer {
     private static void run() {
         Runtime heap = Runtime.getRuntime();
         HeapTrimmer trimmer = new HeapTrimmer(heap.totalMemory(), usedBytes(heap));
-        try {
-            while (true) {
-                Thread.sleep(INTERVAL);
-                if (trimmer.shouldCollect(heap.totalMemory(), usedBytes(heap))) {
-                    System.gc();
-                    trimmer.recordCollection(heap.totalMemory(), usedBytes(heap));
-                }
+        while (Retry.trySleep(INTERVAL)) {
+            if (trimmer.shouldCollect(heap.totalMemory(), usedBytes(heap))) {
+                System.gc();
+                trimmer.recordCollection(heap.totalMemory(), usedBytes(heap));
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
         }
     }
 

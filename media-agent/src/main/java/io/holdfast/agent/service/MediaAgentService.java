@@ -63,6 +63,7 @@ import io.holdfast.agent.tree.ChangeLister;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.common.ErrorText;
+import io.holdfast.common.Retry;
 import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
@@ -444,19 +445,14 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase i
     }
 
     private void expireUndoFolders() {
-        try {
-            while (true) {
-                try {
-                    // The folders are dated by the file system, and so by the machine's own clock.
-                    UndoFolder.expire(options.dataDir(), methods, Instant.now());
-                } catch (IOException e) {
-                    LoggerFactory.getLogger(MediaAgentService.class)
-                            .warn("expired undo folders are not deleted: {}", e.getMessage());
-                }
-                Thread.sleep(Duration.ofHours(1));
+        do {
+            try {
+                // The folders are dated by the file system, and so by the machine's own clock.
+                UndoFolder.expire(options.dataDir(), methods, Instant.now());
+            } catch (IOException e) {
+                LoggerFactory.getLogger(MediaAgentService.class)
+                        .warn("expired undo folders are not deleted: {}", e.getMessage());
             }
-        } catch (InterruptedException e) {
-            // The agent is stopping.
-        }
+        } while (Retry.trySleep(Duration.ofHours(1)));
     }
 }

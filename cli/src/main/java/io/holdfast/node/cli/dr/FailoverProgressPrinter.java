@@ -1,11 +1,13 @@
 package io.holdfast.node.cli.dr;
 
+import io.holdfast.common.Retry;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.MoveView;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.StepView;
 import io.holdfast.node.cli.support.CliFormat;
 import io.holdfast.node.cli.support.CommandOutput;
+import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Function;
@@ -16,7 +18,7 @@ import java.util.function.Supplier;
  * polls the same node, one call at a time. Polling failures do not affect the request.
  */
 final class FailoverProgressPrinter {
-    private static final long POLL_MILLIS = 300;
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(300);
 
     private final UUID operation;
     private final CommandOutput output;
@@ -64,13 +66,8 @@ final class FailoverProgressPrinter {
         }
 
         void pollUntilInterrupted() {
-            try {
-                while (true) {
-                    Thread.sleep(POLL_MILLIS);
-                    pollOnce();
-                }
-            } catch (InterruptedException e) {
-                // The request has ended.
+            while (Retry.trySleep(POLL_INTERVAL)) {
+                pollOnce();
             }
         }
 

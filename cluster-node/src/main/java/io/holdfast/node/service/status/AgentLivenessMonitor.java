@@ -1,6 +1,7 @@
 package io.holdfast.node.service.status;
 
 import io.holdfast.common.OwnedThreads;
+import io.holdfast.common.Retry;
 import io.holdfast.node.health.HealthChecks.Fact;
 import io.holdfast.node.schedule.BackupStartTimes;
 import io.holdfast.node.schedule.JobScheduler;
@@ -81,23 +82,18 @@ public final class AgentLivenessMonitor implements AutoCloseable {
     }
 
     private void run(Duration period) {
-        try {
-            long last = System.nanoTime();
-            while (true) {
-                Thread.sleep(Collections.min(List.of(NEW_AGENT_INTERVAL, period)));
-                try {
-                    if (System.nanoTime() - last < period.toNanos()) {
-                        probeNewAgents();
-                    } else {
-                        last = System.nanoTime();
-                        probeAgents();
-                    }
-                } catch (RuntimeException e) {
-                    LOG.warn("Cannot monitor agents: {}", e.toString());
+        long last = System.nanoTime();
+        while (Retry.trySleep(Collections.min(List.of(NEW_AGENT_INTERVAL, period)))) {
+            try {
+                if (System.nanoTime() - last < period.toNanos()) {
+                    probeNewAgents();
+                } else {
+                    last = System.nanoTime();
+                    probeAgents();
                 }
+            } catch (RuntimeException e) {
+                LOG.warn("Cannot monitor agents: {}", e.toString());
             }
-        } catch (InterruptedException e) {
-            // Closed.
         }
     }
 

@@ -4,6 +4,7 @@ import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.DumpWriter;
 import io.holdfast.agent.stream.StoredDump;
+import io.holdfast.common.Retry;
 import io.holdfast.standard.Identifier;
 import io.holdfast.transport.wire.RpcErrors;
 import java.io.IOException;
@@ -77,10 +78,7 @@ final class PitrLogs {
     }
 
     static void sleep(Duration time, JobMonitor monitor) throws InterruptedIOException {
-        try {
-            Thread.sleep(time);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+        if (!Retry.trySleep(time)) {
             throw new InterruptedIOException("The agent is stopping");
         }
         monitor.checkCancelled();

@@ -3,6 +3,7 @@ package io.holdfast.agent.stream;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.common.DurableFile;
+import io.holdfast.common.Retry;
 import io.holdfast.standard.EndReason;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
@@ -63,14 +64,11 @@ public final class WarmCopy implements AutoCloseable {
      */
     public static WarmCopy open(Path home, String target, JobMonitor monitor) {
         Path folder = folderOf(home, target);
-        try {
-            while (!OPEN_FOLDERS.add(folder)) {
-                monitor.checkCancelled();
-                Thread.sleep(LOCK_POLL_INTERVAL);
+        while (!OPEN_FOLDERS.add(folder)) {
+            monitor.checkCancelled();
+            if (!Retry.trySleep(LOCK_POLL_INTERVAL)) {
+                throw new CancellationException("the agent is stopping");
             }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new CancellationException("the agent is stopping");
         }
         return new WarmCopy(folder, target);
     }

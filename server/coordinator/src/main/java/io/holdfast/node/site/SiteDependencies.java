@@ -1,5 +1,6 @@
 package io.holdfast.node.site;
 
+import io.holdfast.common.Retry;
 import io.holdfast.modeswitch.EpochChangeKind;
 import io.holdfast.modeswitch.ReplicationState;
 import io.holdfast.modeswitch.SiteRole;
@@ -80,10 +81,7 @@ public final class SiteDependencies {
                         LOG.info("Could not transfer the leadership yet: {}", e.getMessage());
                     }
                 }
-                try {
-                    Thread.sleep(SiteStateMachineDriver.POLL_INTERVAL);
-                } catch (InterruptedException e) {
-                    Thread.currentThread().interrupt();
+                if (!Retry.trySleep(SiteStateMachineDriver.POLL_INTERVAL)) {
                     return;
                 }
             }

@@ -1,5 +1,6 @@
 package io.holdfast.node.site;
 
+import io.holdfast.common.Retry;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.FailoverView;
@@ -158,10 +159,10 @@ public final class SurvivorMonitor implements AutoCloseable {
         if (!isStandbyDr(before) || before.possibleSurvivors().isEmpty()) {
             return check.get();
         }
-        long startNanos = System.nanoTime();
-        probe(before, probes.dueForPreflight(before, startNanos));
+        Retry retry = Retry.upTo(COMMAND_WAIT, POLL_INTERVAL);
+        probe(before, probes.dueForPreflight(before, System.nanoTime()));
         PreflightView view = check.get();
-        await(startNanos, probesInFlight::isEmpty);
+        var _ = retry.until(probesInFlight::isEmpty);
         StateQueries after = withExpectedSurvivors(before);
         List<String> names = after.clients().stream()
                 .filter(after::isSurvivor)
@@ -185,10 +186,10 @@ public final class SurvivorMonitor implements AutoCloseable {
         if (site != Site.DR) {
             return view;
         }
-        long startNanos = System.nanoTime();
         StateQueries before = stateStore.queries();
-        probe(before, probes.dueClients(before, startNanos));
-        await(startNanos, () -> probes.areAllClassified(stateStore.queries(), System.nanoTime()));
+        probe(before, probes.dueClients(before, System.nanoTime()));
+        var _ = Retry.upTo(COMMAND_WAIT, POLL_INTERVAL)
+                .until(() -> probes.areAllClassified(stateStore.queries(), System.nanoTime()));
         StateQueries after = stateStore.queries();
         return view.withClients(
                 ApiViewFactory.resolvedIdentifiers(after),
@@ -202,20 +203,11 @@ public final class SurvivorMonitor implements AutoCloseable {
             return view;
         }
         int possible = stateStore.queries().possibleSurvivors().size();
-        await(System.nanoTime(), () -> stateStore.state().survivors().size() >= possible);
+        var _ = Retry.upTo(COMMAND_WAIT, POLL_INTERVAL)
+                .until(() -> stateStore.state().survivors().size() >= possible);
         StateQueries after = stateStore.queries();
         return view.withClients(
                 ApiViewFactory.resolvedIdentifiers(after), ApiViewFactory.suspendedClients(after, Site.DR));
-    }
-
-    private void await(long startNanos, BooleanSupplier done) {
-        try {
-            while (!done.getAsBoolean() && System.nanoTime() - startNanos < COMMAND_WAIT.toNanos()) {
-                Thread.sleep(POLL_INTERVAL);
-            }
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-        }
     }
 
     @Override

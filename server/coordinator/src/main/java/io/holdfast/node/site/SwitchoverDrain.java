@@ -1,5 +1,6 @@
 package io.holdfast.node.site;
 
+import io.holdfast.common.Retry;
 import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.Sizes;
 import io.holdfast.node.jobs.JobDrainPlanner;
@@ -178,9 +179,7 @@ public final class SwitchoverDrain {
                 responsesByJob.put(job.id(), "was asked to stop it and has not done so");
             } catch (RemoteException | RuntimeException e) {
                 responsesByJob.put(job.id(), "does not answer: " + e.getMessage());
-                try {
-                    Thread.sleep(STOP_RETRY_DELAY);
-                } catch (InterruptedException interrupted) {
+                if (!Retry.trySleep(STOP_RETRY_DELAY)) {
                     return;
                 }
                 sentOrInFlight.remove(job.id());
