@@ -162,7 +162,15 @@ public final class AlertDispatcher {
         outbox.send(
                 alert,
                 new AlertMessage(
-                        UUID.randomUUID(), cluster, nodeId, alert.name(), List.of(test), List.of(), List.of(), false));
+                        UUID.randomUUID(),
+                        cluster,
+                        nodeId,
+                        alert.name(),
+                        List.of(test),
+                        List.of(),
+                        List.of(),
+                        false,
+                        false));
         return outbox.deliveryProblem().map(HostHealthReport.UnsentAlert::why);
     }
 }
