@@ -78,7 +78,7 @@ public final class ApprovalGate implements ApprovalApi {
     public NodeApi api() {
         return Apis.of(
                 this,
-                Apis.answering(call -> ApprovalReason.mayNeedApproval(call.name())
+                Apis.answering(call -> CallPolicies.of(call).mayNeedApproval()
                         ? store.atLeader(call::on, () -> invokeOrHold(call))
                         : call.on(node)));
     }

@@ -58,24 +58,6 @@ record ApprovalReason(String action, List<String> harm, List<String> details, St
         return new ApprovalReason(what, List.of(harm), List.of(), sanitize(reason));
     }
 
-    /** Whether some calls of this name are dangerous. A failover, the restore of one client and a revocation never wait. */
-    static boolean mayNeedApproval(String call) {
-        return Set.of(
-                        "putResource",
-                        "deleteResource",
-                        "change",
-                        "reconcileApply",
-                        "startGroupRestore",
-                        "expire",
-                        "release",
-                        "releaseGuests",
-                        "abandonSite",
-                        "changeSite",
-                        "ackPolicy",
-                        "autoFailover")
-                .contains(call);
-    }
-
     /**
      * Returns why the call needs approval, or empty if it is harmless in the given state.
      *
@@ -91,7 +73,7 @@ record ApprovalReason(String action, List<String> harm, List<String> details, St
                         .map(job -> forGroupRestore(job, start.reason()));
             case Requests.Release r -> Optional.of(forHoldRelease(r, state));
             case GuestApi.GoneGuests gone
-            when call.name().equals("releaseGuests") ->
+            when call.is(NodeApi::releaseGuests) ->
                 Optional.of(withoutDetails(
                         "release the vanished guests of client " + gone.client(),
                         "Retention would expire even the last backup of " + String.join(", ", gone.guests()) + ".",

@@ -11,7 +11,7 @@ import java.util.function.Supplier;
 
 /**
  * Authorizes API calls; the only place where user permissions are checked. Administrators always pass, as do nodes, whose calls the
- * REST server restricts. {@link OwnerAccessRules} apply to data owners, and {@link CallPolicies} to everyone else. A call without a
+ * REST server restricts. {@link CallPolicies} has the rules for data owners and for everyone else. A call without a
  * {@link Caller} is refused. Thread-safe.
  */
 public final class Authorizer {
@@ -28,10 +28,11 @@ public final class Authorizer {
                 return call.on(node);
             }
             if (caller.rights().isOwner()) {
-                return new OwnerAccessRules(caller, clusterState.get(), node, clock.instant()).invoke(call);
+                var rules = new OwnerAccessRules(caller, clusterState.get(), node, clock.instant());
+                return CallPolicies.of(call).ownerAccess().apply(rules, call);
             }
             var scope = new ClientScope(caller, Permission.ADMINISTER, clusterState.get(), node, clock.instant());
-            return CallPolicies.of(call.name()).access().invoke(scope, call);
+            return CallPolicies.of(call).access().invoke(scope, call);
         });
     }
 }

@@ -41,195 +41,230 @@ import io.holdfast.node.api.PieceApi.FrameRequest;
 import io.holdfast.node.api.PlanApi;
 import io.holdfast.node.api.RestorePointApi;
 import io.holdfast.node.service.routing.LeaderRouter;
+import java.lang.reflect.Method;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** The routing, permission and auditing of every call of {@link NodeApi}. A test keeps the table complete. */
+/**
+ * The routing, permission, approval and auditing of every call of {@link NodeApi}. A test keeps the table complete, and
+ * a call without a row is not served. A failover, the restore of one client and a revocation never wait for approval.
+ */
 public final class CallPolicies {
-    static final Map<String, CallPolicy> BY_NAME = Maps.uniqueIndex(table(), CallPolicy::name);
+    static final Map<Method, CallPolicy<?>> BY_METHOD = Maps.uniqueIndex(table(), CallPolicy::method);
 
     private CallPolicies() {}
 
-    public static CallPolicy of(String method) {
-        return Objects.requireNonNull(BY_NAME.get(method), method);
+    public static CallPolicy<?> of(Apis.Call call) {
+        return Objects.requireNonNull(BY_METHOD.get(call.method()), call.name());
     }
 
     /** Wraps this node's services so that each call is served at the node that its policy names. */
     public static NodeApi routed(NodeApi local, LeaderRouter router) {
-        return Apis.answering(call -> switch (of(call.name()).routing()) {
+        return Apis.answering(call -> switch (of(call).routing()) {
             case LOCAL, BY_SERVICE -> call.on(local);
             case PREFER_LEADER -> router.read(call::on, () -> call.on(local));
             case LEADER -> router.write(call::on, () -> call.on(local));
         });
     }
 
-    private static List<CallPolicy> table() {
-        return List.of(
+    private static List<CallPolicy<?>> table() {
+        return List.<CallPolicy<?>>of(
                 // Status
-                unaudited("status", LOCAL, withFilterIfLimited(VIEW, ScopedViews::status)),
-                unaudited("health", LOCAL, ANY_USER),
-                unaudited("metrics", LOCAL, clusterWide(VIEW)),
-                unaudited("standing", LOCAL, ANY_USER),
-                unaudited("outlook", LOCAL, clusterWide(VIEW)),
-                audited("testAlert", BY_SERVICE, clusterWide(MAINTAIN)).when(Audit.AT_FIRST_NODE),
-                unaudited("storeForecasts", LOCAL, clusterWide(VIEW)),
+                unaudited(NodeApi::status, LOCAL, withFilterIfLimited(VIEW, ScopedViews::status)),
+                unaudited(NodeApi::health, LOCAL, ANY_USER),
+                unaudited(NodeApi::metrics, LOCAL, clusterWide(VIEW)),
+                unaudited(NodeApi::standing, LOCAL, ANY_USER).forAnyOwner(),
+                unaudited(NodeApi::outlook, LOCAL, clusterWide(VIEW)),
+                audited(NodeApi::testAlert, BY_SERVICE, clusterWide(MAINTAIN)).when(Audit.AT_FIRST_NODE),
+                unaudited(NodeApi::storeForecasts, LOCAL, clusterWide(VIEW)),
                 // A log names every client's files, and people.
-                audited("diagnostics", LOCAL, ADMIN).as("read diagnostics"),
+                audited(NodeApi::diagnostics, LOCAL, ADMIN).as("read diagnostics"),
 
                 // Totals cannot be filtered afterwards, so these services count only the caller's
                 // clients.
-                unaudited("history", LOCAL, anyScope(VIEW)),
-                unaudited("searchJobs", LOCAL, withHandler(VIEW, ScopedViews::searchJobs)),
+                unaudited(NodeApi::history, LOCAL, anyScope(VIEW)).forOwners(OwnerAccessRules::history),
+                unaudited(NodeApi::searchJobs, LOCAL, withHandler(VIEW, ScopedViews::searchJobs)),
 
                 // Configuration
-                unaudited("resources", PREFER_LEADER, withHandler(VIEW, ScopedCalls::resources)),
-                unaudited("clients", PREFER_LEADER, withFilterIfLimited(VIEW, ScopedCalls::clients)),
-                unaudited("forecast", LEADER, withHandler(VIEW, ScopedCalls::forecast)),
-                audited("putResource", LEADER, ScopedCalls::writeResources),
-                audited("deleteResource", LEADER, ScopedCalls::writeResources),
-                audited("change", LEADER, ScopedCalls::writeResources).as("change resources"),
+                unaudited(NodeApi::resources, PREFER_LEADER, withHandler(VIEW, ScopedCalls::resources)),
+                unaudited(NodeApi::clients, PREFER_LEADER, withFilterIfLimited(VIEW, ScopedCalls::clients)),
+                unaudited(NodeApi::forecast, LEADER, withHandler(VIEW, ScopedCalls::forecast)),
+                audited(NodeApi::putResource, LEADER, ScopedCalls::writeResources)
+                        .withApproval(),
+                audited(NodeApi::deleteResource, LEADER, ScopedCalls::writeResources)
+                        .withApproval(),
+                audited(NodeApi::change, LEADER, ScopedCalls::writeResources)
+                        .as("change resources")
+                        .withApproval(),
 
                 // Jobs. An import is audited at its start.
-                audited("startBackup", LEADER, withHandler(BACK_UP, ScopedCalls::startBackup)),
-                audited("startRestore", LEADER, withHandler(RESTORE, ScopedCalls::startRestore)),
-                audited("startUndo", LEADER, withHandler(RESTORE, UndoAccess::startUndo))
-                        .as("undo restore"),
-                unaudited("undoables", PREFER_LEADER, withHandler(VIEW, UndoAccess::undoables)),
-                audited("cancelJob", LEADER, withHandler(VIEW, ScopedCalls::cancelJob)),
-                unaudited("jobs", PREFER_LEADER, withHandler(VIEW, ScopedViews::jobs)),
-                unaudited("job", BY_SERVICE, withHandler(VIEW, ScopedCalls::job)),
-                unaudited("jobCourse", PREFER_LEADER, withHandler(VIEW, ScopedViews::jobCourse)),
-                unaudited("resolve", LOCAL, clusterWide(VIEW)),
-                audited("startImport", LEADER, ADMIN),
-                unaudited("reportImport", LEADER, ADMIN),
+                audited(NodeApi::startBackup, LEADER, withHandler(BACK_UP, ScopedCalls::startBackup))
+                        .forOwners(OwnerAccessRules::backUp),
+                audited(NodeApi::startRestore, LEADER, withHandler(RESTORE, ScopedCalls::startRestore))
+                        .forOwners(OwnerAccessRules::restore),
+                audited(NodeApi::startUndo, LEADER, withHandler(RESTORE, UndoAccess::startUndo))
+                        .as("undo restore")
+                        .forOwners(OwnerAccessRules::undo),
+                unaudited(NodeApi::undoables, PREFER_LEADER, withHandler(VIEW, UndoAccess::undoables))
+                        .forOwners(OwnerAccessRules::undoables),
+                audited(NodeApi::cancelJob, LEADER, withHandler(VIEW, ScopedCalls::cancelJob))
+                        .forOwners(OwnerAccessRules::cancel),
+                unaudited(NodeApi::jobs, PREFER_LEADER, withHandler(VIEW, ScopedViews::jobs)),
+                unaudited(NodeApi::job, BY_SERVICE, withHandler(VIEW, ScopedCalls::job))
+                        .forOwners(OwnerAccessRules::ownedJob),
+                unaudited(NodeApi::jobCourse, PREFER_LEADER, withHandler(VIEW, ScopedViews::jobCourse))
+                        .forOwners(OwnerAccessRules::jobCourse),
+                unaudited(NodeApi::resolve, LOCAL, clusterWide(VIEW)),
+                audited(NodeApi::startImport, LEADER, ADMIN),
+                unaudited(NodeApi::reportImport, LEADER, ADMIN),
 
                 // Signing a group restore needs the passphrase and the sealed keys.
-                audited("prepareGroupRestore", LEADER, clusterWide(RESTORE)),
-                audited("startGroupRestore", LEADER, clusterWide(RESTORE)),
-                audited("cancelGroupRestore", LEADER, clusterWide(RESTORE)),
-                unaudited("groupRestores", LOCAL, clusterWide(VIEW)),
-                unaudited("groupRestore", LOCAL, clusterWide(VIEW)),
+                audited(NodeApi::prepareGroupRestore, LEADER, clusterWide(RESTORE)),
+                audited(NodeApi::startGroupRestore, LEADER, clusterWide(RESTORE))
+                        .withApproval(),
+                audited(NodeApi::cancelGroupRestore, LEADER, clusterWide(RESTORE)),
+                unaudited(NodeApi::groupRestores, LOCAL, clusterWide(VIEW)),
+                unaudited(NodeApi::groupRestore, LOCAL, clusterWide(VIEW)),
 
                 // Recovery plans
-                audited("startPlan", LEADER, withHandler(RESTORE, PlanAccess::startPlan)),
-                audited("controlPlan", LEADER, withHandler(RESTORE, PlanAccess::controlPlan)),
-                audited("warm", LEADER, forClient(RESTORE, PlanApi.WarmRequest::client))
+                audited(NodeApi::startPlan, LEADER, withHandler(RESTORE, PlanAccess::startPlan)),
+                audited(NodeApi::controlPlan, LEADER, withHandler(RESTORE, PlanAccess::controlPlan)),
+                audited(NodeApi::warm, LEADER, forClient(RESTORE, PlanApi.WarmRequest::client))
                         .as("update stand-in"),
-                unaudited("plans", PREFER_LEADER, withFilterIfLimited(VIEW, PlanAccess::plans)),
-                unaudited("planRuns", PREFER_LEADER, withFilterIfLimited(VIEW, PlanAccess::planRuns)),
-                unaudited("planRun", PREFER_LEADER, withHandler(VIEW, PlanAccess::planRun)),
-                unaudited("planScreens", PREFER_LEADER, withHandler(RESTORE, PlanAccess::planScreens)),
+                unaudited(NodeApi::plans, PREFER_LEADER, withFilterIfLimited(VIEW, PlanAccess::plans)),
+                unaudited(NodeApi::planRuns, PREFER_LEADER, withFilterIfLimited(VIEW, PlanAccess::planRuns)),
+                unaudited(NodeApi::planRun, PREFER_LEADER, withHandler(VIEW, PlanAccess::planRun)),
+                unaudited(NodeApi::planScreens, PREFER_LEADER, withHandler(RESTORE, PlanAccess::planScreens)),
 
                 // Backups
-                unaudited("pieces", PREFER_LEADER, withHandlerIfLimited(VIEW, ScopedViews::pieces)),
-                unaudited("listPieces", PREFER_LEADER, withHandlerIfLimited(VIEW, ScopedViews::listPieces)),
-                unaudited("piece", PREFER_LEADER, forBackup(VIEW)),
-                unaudited("restorePoint", PREFER_LEADER, forClient(RESTORE, RestorePointApi.Wish::client)),
-                audited("ls", PREFER_LEADER, withHandlerIfLimited(RESTORE, ScopedCalls::ls))
+                unaudited(NodeApi::pieces, PREFER_LEADER, withHandlerIfLimited(VIEW, ScopedViews::pieces))
+                        .forOwners(OwnerAccessRules::pieces),
+                unaudited(NodeApi::listPieces, PREFER_LEADER, withHandlerIfLimited(VIEW, ScopedViews::listPieces))
+                        .forOwners(OwnerAccessRules::listPieces),
+                unaudited(NodeApi::piece, PREFER_LEADER, forBackup(VIEW)).forOwners(OwnerAccessRules::ownedBackup),
+                unaudited(NodeApi::restorePoint, PREFER_LEADER, forClient(RESTORE, RestorePointApi.Wish::client)),
+                audited(NodeApi::ls, PREFER_LEADER, withHandlerIfLimited(RESTORE, ScopedCalls::ls))
                         .as("list files")
-                        .when(Audit.IF_FORBIDDEN),
-                audited("changes", PREFER_LEADER, withHandlerIfLimited(RESTORE, ScopedCalls::changes))
+                        .when(Audit.IF_FORBIDDEN)
+                        .forOwners(OwnerAccessRules::list),
+                audited(NodeApi::changes, PREFER_LEADER, withHandlerIfLimited(RESTORE, ScopedCalls::changes))
                         .as("compare backups")
-                        .when(Audit.IF_FORBIDDEN),
-                unaudited("find", LEADER, withHandlerIfLimited(RESTORE, ScopedCalls::find)),
-                unaudited("downloadable", BY_SERVICE, forBackup(RESTORE)),
-                audited("startDownload", LEADER, forBackup(RESTORE, DownloadRequest::piece))
-                        .as("download"),
-                unaudited("readDownload", PREFER_LEADER, anyScope(RESTORE)),
+                        .when(Audit.IF_FORBIDDEN)
+                        .forOwners(OwnerAccessRules::changes),
+                unaudited(NodeApi::find, LEADER, withHandlerIfLimited(RESTORE, ScopedCalls::find))
+                        .forOwners(OwnerAccessRules::findVersions),
+                unaudited(NodeApi::downloadable, BY_SERVICE, forBackup(RESTORE))
+                        .forOwners(OwnerAccessRules::downloadable),
+                audited(NodeApi::startDownload, LEADER, forBackup(RESTORE, DownloadRequest::piece))
+                        .as("download")
+                        .forOwners(OwnerAccessRules::startDownload),
+                unaudited(NodeApi::readDownload, PREFER_LEADER, anyScope(RESTORE))
+                        .forAnyOwner(),
 
                 // Headers and frames are useless without keys, which ScopedViews hides from most
                 // roles. With the passphrase a header opens its backup, so it is audited like a
                 // restore.
-                audited("sealedPiece", PREFER_LEADER, forBackup(RESTORE)).as("open piece"),
-                audited("frames", LOCAL, forBackup(RESTORE, FrameRequest::piece))
+                audited(NodeApi::sealedPiece, PREFER_LEADER, forBackup(RESTORE)).as("open piece"),
+                audited(NodeApi::frames, LOCAL, forBackup(RESTORE, FrameRequest::piece))
                         .as("read frames")
                         .when(Audit.IF_FORBIDDEN),
 
                 // Retention
-                unaudited("retention", LEADER, withFilterIfLimited(VIEW, ScopedViews::retention)),
-                unaudited("endings", PREFER_LEADER, withFilterIfLimited(VIEW, ScopedCalls::endings)),
-                unaudited("holds", PREFER_LEADER, withFilterIfLimited(VIEW, ScopedCalls::holds)),
-                audited("hold", LEADER, withHandlerIfLimited(HOLD, ScopedCalls::hold))
+                unaudited(NodeApi::retention, LEADER, withFilterIfLimited(VIEW, ScopedViews::retention)),
+                unaudited(NodeApi::endings, PREFER_LEADER, withFilterIfLimited(VIEW, ScopedCalls::endings)),
+                unaudited(NodeApi::holds, PREFER_LEADER, withFilterIfLimited(VIEW, ScopedCalls::holds)),
+                audited(NodeApi::hold, LEADER, withHandlerIfLimited(HOLD, ScopedCalls::hold))
                         .as("add hold"),
-                audited("release", LEADER, withHandlerIfLimited(HOLD, ScopedCalls::release))
-                        .as("release hold"),
-                audited("takeBack", LEADER, withHandlerIfLimited(HOLD, ScopedCalls::takeBack)),
-                audited("mark", LEADER, forBackup(HOLD, Marking::piece)).as("mark backup"),
-                audited("confirm", LEADER, forClient(RESTORE, Confirmation::client))
+                audited(NodeApi::release, LEADER, withHandlerIfLimited(HOLD, ScopedCalls::release))
+                        .as("release hold")
+                        .withApproval(),
+                audited(NodeApi::takeBack, LEADER, withHandlerIfLimited(HOLD, ScopedCalls::takeBack)),
+                audited(NodeApi::mark, LEADER, forBackup(HOLD, Marking::piece)).as("mark backup"),
+                audited(NodeApi::confirm, LEADER, forClient(RESTORE, Confirmation::client))
                         .as("confirm machine"),
-                audited("expire", LEADER, withHandlerIfLimited(EXPIRE, ScopedCalls::expire))
-                        .as("expire pieces"),
-                unaudited("guests", PREFER_LEADER, forClient(VIEW)),
-                audited("acknowledgeGuests", LEADER, forClient(CLIENTS, GoneGuests::client)),
-                audited("releaseGuests", LEADER, forClient(EXPIRE, GoneGuests::client)),
-                audited("confirmClock", LEADER, clusterWide(EXPIRE)),
+                audited(NodeApi::expire, LEADER, withHandlerIfLimited(EXPIRE, ScopedCalls::expire))
+                        .as("expire pieces")
+                        .withApproval(),
+                unaudited(NodeApi::guests, PREFER_LEADER, forClient(VIEW)),
+                audited(NodeApi::acknowledgeGuests, LEADER, forClient(CLIENTS, GoneGuests::client)),
+                audited(NodeApi::releaseGuests, LEADER, forClient(EXPIRE, GoneGuests::client))
+                        .withApproval(),
+                audited(NodeApi::confirmClock, LEADER, clusterWide(EXPIRE)),
 
                 // Storage
-                unaudited("gc", LEADER, clusterWide(VIEW)),
-                unaudited("gcPlan", LEADER, clusterWide(VIEW)),
-                audited("collect", LEADER, clusterWide(MAINTAIN)).as("collect garbage"),
-                audited("verify", LEADER, clusterWide(MAINTAIN)).as("verify stores"),
-                unaudited("storages", LEADER, clusterWide(VIEW)),
-                audited("storageFailover", LEADER, clusterWide(MOVE)),
-                audited("storageFailback", LEADER, clusterWide(MOVE)),
+                unaudited(NodeApi::gc, LEADER, clusterWide(VIEW)),
+                unaudited(NodeApi::gcPlan, LEADER, clusterWide(VIEW)),
+                audited(NodeApi::collect, LEADER, clusterWide(MAINTAIN)).as("collect garbage"),
+                audited(NodeApi::verify, LEADER, clusterWide(MAINTAIN)).as("verify stores"),
+                unaudited(NodeApi::storages, LEADER, clusterWide(VIEW)),
+                audited(NodeApi::storageFailover, LEADER, clusterWide(MOVE)),
+                audited(NodeApi::storageFailback, LEADER, clusterWide(MOVE)),
 
                 // Sites. A standby serves a failover without a leader.
-                unaudited("failoverPreflight", LOCAL, clusterWide(VIEW)),
-                audited("failover", LOCAL, clusterWide(MOVE)).as("fail over"),
-                audited("switchover", BY_SERVICE, clusterWide(MOVE)).as("switch over"),
-                unaudited("move", BY_SERVICE, clusterWide(VIEW)),
-                unaudited("lossLedger", LOCAL, clusterWide(VIEW)),
-                audited("rehearse", BY_SERVICE, clusterWide(MOVE)),
-                audited("autoFailover", LEADER, clusterWide(MOVE)).as("set automatic failover"),
-                audited("abandonSite", LEADER, clusterWide(MOVE)),
-                audited("ackPolicy", LEADER, ADMIN).as("set ack policy"),
-                audited("changeSite", LEADER, ADMIN),
-                unaudited("reconcileReport", PREFER_LEADER, anyScope(VIEW, ScopedCalls::reconcileReport)),
-                audited("reconcileApply", LEADER, anyScope(MOVE, ScopedCalls::writeResources)),
-                audited("reconcileSign", LEADER, withHandler(MOVE, ScopedCalls::reconcileSign)),
+                unaudited(NodeApi::failoverPreflight, LOCAL, clusterWide(VIEW)),
+                audited(NodeApi::failover, LOCAL, clusterWide(MOVE)).as("fail over"),
+                audited(NodeApi::switchover, BY_SERVICE, clusterWide(MOVE)).as("switch over"),
+                unaudited(NodeApi::move, BY_SERVICE, clusterWide(VIEW)),
+                unaudited(NodeApi::lossLedger, LOCAL, clusterWide(VIEW)),
+                audited(NodeApi::rehearse, BY_SERVICE, clusterWide(MOVE)),
+                audited(NodeApi::autoFailover, LEADER, clusterWide(MOVE))
+                        .as("set automatic failover")
+                        .withApproval(),
+                audited(NodeApi::abandonSite, LEADER, clusterWide(MOVE)).withApproval(),
+                audited(NodeApi::ackPolicy, LEADER, ADMIN).as("set ack policy").withApproval(),
+                audited(NodeApi::changeSite, LEADER, ADMIN).withApproval(),
+                unaudited(NodeApi::reconcileReport, PREFER_LEADER, anyScope(VIEW, ScopedCalls::reconcileReport)),
+                audited(NodeApi::reconcileApply, LEADER, anyScope(MOVE, ScopedCalls::writeResources))
+                        .withApproval(),
+                audited(NodeApi::reconcileSign, LEADER, withHandler(MOVE, ScopedCalls::reconcileSign)),
 
                 // Methods. An uploaded package takes effect only when a statement names it.
-                unaudited("methods", LOCAL, clusterWide(VIEW)),
-                unaudited("packagePart", LOCAL, ADMIN),
-                unaudited("uploadPackage", LOCAL, ADMIN),
-                audited("pushMethods", LOCAL, forClient(CLIENTS, Push::client)),
+                unaudited(NodeApi::methods, LOCAL, clusterWide(VIEW)),
+                unaudited(NodeApi::packagePart, LOCAL, ADMIN),
+                unaudited(NodeApi::uploadPackage, LOCAL, ADMIN),
+                audited(NodeApi::pushMethods, LOCAL, forClient(CLIENTS, Push::client)),
 
                 // Certificates and accounts
-                unaudited("certificates", BY_SERVICE, clusterWide(VIEW)),
-                audited("certifyAgent", LEADER, withHandlerIfLimited(CLIENTS, ScopedCalls::certifyAgent)),
-                audited("renewCertificates", BY_SERVICE, ADMIN).when(Audit.AT_FIRST_NODE),
-                audited("revoke", LEADER, clusterWide(REVOKE)).as("revoke certificates"),
-                unaudited("accounts", PREFER_LEADER, clusterWide(AUDIT)),
-                audited("putAccount", LEADER, ADMIN).as("set account"),
-                audited("deleteAccount", LEADER, clusterWide(REVOKE)).as("remove account"),
-                audited("changeOwnAccount", LEADER, ANY_USER),
-                audited("useUp", LEADER, ADMIN),
+                unaudited(NodeApi::certificates, BY_SERVICE, clusterWide(VIEW)),
+                audited(NodeApi::certifyAgent, LEADER, withHandlerIfLimited(CLIENTS, ScopedCalls::certifyAgent)),
+                audited(NodeApi::renewCertificates, BY_SERVICE, ADMIN).when(Audit.AT_FIRST_NODE),
+                audited(NodeApi::revoke, LEADER, clusterWide(REVOKE)).as("revoke certificates"),
+                unaudited(NodeApi::accounts, PREFER_LEADER, clusterWide(AUDIT)),
+                audited(NodeApi::putAccount, LEADER, ADMIN).as("set account"),
+                audited(NodeApi::deleteAccount, LEADER, clusterWide(REVOKE)).as("remove account"),
+                audited(NodeApi::changeOwnAccount, LEADER, ANY_USER).forAnyOwner(),
+                audited(NodeApi::useUp, LEADER, ADMIN),
 
                 // ApprovalGate decides which requests a caller sees and whose approval counts.
-                unaudited("approvals", LOCAL, ANY_USER),
-                audited("approve", BY_SERVICE, clusterWide(APPROVE)),
-                audited("reject", BY_SERVICE, ScopedCalls::ownApproval),
-                audited("joinFourEyes", BY_SERVICE, ScopedCalls::ownApproval),
-                audited("switchFourEyes", BY_SERVICE, ADMIN),
+                unaudited(NodeApi::approvals, LOCAL, ANY_USER),
+                audited(NodeApi::approve, BY_SERVICE, clusterWide(APPROVE)),
+                audited(NodeApi::reject, BY_SERVICE, ScopedCalls::ownApproval),
+                audited(NodeApi::joinFourEyes, BY_SERVICE, ScopedCalls::ownApproval),
+                audited(NodeApi::switchFourEyes, BY_SERVICE, ADMIN),
 
                 // Audit log
-                unaudited("audit", LOCAL, clusterWide(AUDIT)),
-                audited("auditPart", LOCAL, clusterWide(AUDIT))
+                unaudited(NodeApi::audit, LOCAL, clusterWide(AUDIT)),
+                audited(api -> api.auditPart(0), LOCAL, clusterWide(AUDIT))
                         .as("export audit log")
                         .when(Audit.IF_FORBIDDEN),
-                unaudited("verifyAudit", LOCAL, clusterWide(AUDIT)),
-                audited("enterDeeds", LOCAL, ADMIN),
+                unaudited(NodeApi::verifyAudit, LOCAL, clusterWide(AUDIT)),
+                audited(NodeApi::enterDeeds, LOCAL, ADMIN),
 
-                // Portal. OwnerAccessRules admits the data owners themselves.
-                unaudited("systems", LOCAL, anyScope(VIEW)),
-                unaudited("verdicts", LOCAL, forClient(VIEW)),
-                unaudited("messages", LOCAL, forClient(VIEW)),
-                audited("writeMessage", LEADER, forClient(BACK_UP, Writing::client)),
-                unaudited("restoreTest", LOCAL, ADMIN),
-                audited("judge", LEADER, ADMIN).as("judge restore test"),
-                audited("acknowledge", LEADER, ADMIN).as("answer hand-over"),
-                unaudited("settings", LOCAL, ADMIN),
-                audited("changeSettings", LEADER, ADMIN).as("change own settings"));
+                // Portal
+                unaudited(NodeApi::systems, LOCAL, anyScope(VIEW)).forAnyOwner(),
+                unaudited(NodeApi::verdicts, LOCAL, forClient(VIEW)).forOwners(OwnerAccessRules::verdicts),
+                unaudited(NodeApi::messages, LOCAL, forClient(VIEW)).forOwners(OwnerAccessRules::messages),
+                audited(NodeApi::writeMessage, LEADER, forClient(BACK_UP, Writing::client))
+                        .forOwners(OwnerAccessRules::writeMessage),
+                unaudited(NodeApi::restoreTest, LOCAL, ADMIN).forOwners(OwnerAccessRules::restoreTest),
+                audited(NodeApi::judge, LEADER, ADMIN).as("judge restore test").forOwners(OwnerAccessRules::judge),
+                audited(NodeApi::acknowledge, LEADER, ADMIN)
+                        .as("answer hand-over")
+                        .forOwners(OwnerAccessRules::acknowledge),
+                unaudited(NodeApi::settings, LOCAL, ADMIN).forAnyOwner(),
+                audited(NodeApi::changeSettings, LEADER, ADMIN)
+                        .as("change own settings")
+                        .forAnyOwner());
     }
 }

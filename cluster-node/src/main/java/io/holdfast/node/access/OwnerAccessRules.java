@@ -37,7 +37,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link Authorizer}'s rules for data owners: a few calls, about their own clients. Other owners' objects are reported exactly
+ * The handlers that {@link CallPolicies} names for data owners: a few calls, about their own clients. Other owners' objects are reported exactly
  * like nonexistent ones. One instance per call.
  */
 final class OwnerAccessRules {
@@ -56,61 +56,67 @@ final class OwnerAccessRules {
         this.now = now;
     }
 
-    /** Makes the call if a data owner is allowed to. */
-    Object invoke(Apis.Call call) {
-        return switch (call.name()) {
-            // These calls reveal no client, or only the caller's own.
-            case "standing", "systems", "changeOwnAccount", "settings", "changeSettings", "readDownload" ->
-                call.on(node);
-            case "messages" ->
-                node.messages(ownedClient(argument(call, String.class)).id().toString());
-            case "writeMessage" -> {
-                OwnerApi.Writing writing = argument(call, OwnerApi.Writing.class);
-                yield node.writeMessage(
-                        new OwnerApi.Writing(ownedClient(writing.client()).id().toString(), writing.text()));
-            }
-            case "acknowledge" -> {
-                argument(call, OwnerApi.Acknowledgement.class).ids().forEach(id -> {
-                    var _ = ownedClient(String.valueOf(id));
-                });
-                yield call.on(node);
-            }
-            case "find" -> findVersions(argument(call, FindApi.Search.class));
-            case "history" -> history(argument(call, HistoryApi.Period.class));
-            case "verdicts" ->
-                node.verdicts(ownedClient(argument(call, String.class)).id().toString());
-            case "pieces" -> node.pieces(restrictToOwned(argument(call, Requests.PieceFilter.class)));
-            case "listPieces" -> listPieces(argument(call, Requests.PieceFilter.class));
-            case "piece" -> ownedBackup(argument(call, UUID.class));
-            case "ls" -> list(argument(call, Requests.Listing.class));
-            case "changes" -> {
-                var both = argument(call, BrowseApi.Comparison.class);
-                yield invokeIfOwned(call, both.piece(), both.since());
-            }
-            case "downloadable" -> invokeIfOwned(call, argument(call, UUID.class));
-            case "startDownload" ->
-                invokeIfOwned(
-                        call, argument(call, BrowseApi.DownloadRequest.class).piece());
-            case "job" -> ownedJob(argument(call, UUID.class));
-            case "jobCourse", "restoreTest" -> {
-                var _ = ownedJob(argument(call, UUID.class));
-                yield call.on(node);
-            }
-            case "judge" -> {
-                var _ = ownedJob(argument(call, OwnerApi.Judgement.class).test().job());
-                yield call.on(node);
-            }
-            case "cancelJob" -> cancel(argument(call, UUID.class));
-            case "startBackup" -> backUp(argument(call, Requests.Backup.class));
-            case "startRestore" -> restore(argument(call, Requests.Restore.class));
-            case "undoables" -> undoables(Objects.toString(call.argument(), ""));
-            case "startUndo" -> undo(argument(call, UndoApi.UndoStart.class));
-            default -> throw refusal("ask for " + call.route());
-        };
+    Object refuse(Apis.Call call) {
+        throw refusal("ask for " + call.route());
     }
 
-    private static <A> A argument(Apis.Call call, Class<A> type) {
-        return type.cast(Objects.requireNonNull(call.argument(), call.name()));
+    Object pass(Apis.Call call) {
+        return call.on(node);
+    }
+
+    Object messages(String client) {
+        return node.messages(ownedClient(client).id().toString());
+    }
+
+    Object writeMessage(OwnerApi.Writing writing) {
+        return node.writeMessage(
+                new OwnerApi.Writing(ownedClient(writing.client()).id().toString(), writing.text()));
+    }
+
+    Object acknowledge(OwnerApi.Acknowledgement acknowledgement) {
+        for (UUID client : acknowledgement.ids()) {
+            var _ = ownedClient(String.valueOf(client));
+        }
+        return node.acknowledge(acknowledgement);
+    }
+
+    Object verdicts(String client) {
+        return node.verdicts(ownedClient(client).id().toString());
+    }
+
+    Object pieces(Requests.PieceFilter filter) {
+        return node.pieces(restrictToOwned(filter));
+    }
+
+    Object changes(BrowseApi.Comparison comparison) {
+        var _ = ownedBackup(comparison.piece());
+        var _ = ownedBackup(comparison.since());
+        return node.changes(comparison);
+    }
+
+    Object downloadable(UUID backup) {
+        var _ = ownedBackup(backup);
+        return node.downloadable(backup);
+    }
+
+    Object startDownload(BrowseApi.DownloadRequest request) {
+        var _ = ownedBackup(request.piece());
+        return node.startDownload(request);
+    }
+
+    Object jobCourse(UUID job) {
+        var _ = ownedJob(job);
+        return node.jobCourse(job);
+    }
+
+    Object restoreTest(UUID job) {
+        var _ = ownedJob(job);
+        return node.restoreTest(job);
+    }
+
+    Object judge(OwnerApi.Judgement judgement) {
+        var _ = ownedJob(judgement.test().job());
+        return node.judge(judgement);
     }
 
     private boolean owns(@Nullable UUID client) {
@@ -127,15 +133,7 @@ final class OwnerAccessRules {
                 .orElseThrow(() -> notFound("system"));
     }
 
-    /** Makes a call if these backups are the caller's. */
-    private Object invokeIfOwned(Apis.Call call, UUID... backups) {
-        for (UUID id : backups) {
-            var _ = ownedBackup(id);
-        }
-        return call.on(node);
-    }
-
-    private PieceView ownedBackup(UUID id) {
+    PieceView ownedBackup(UUID id) {
         return fetchOwned("backup", () -> node.piece(id), PieceView::client);
     }
 
@@ -143,7 +141,7 @@ final class OwnerAccessRules {
      * Returns a job of the caller's. For a restore the caller must also own the source client: the log names its files, and
      * ownership may have changed since.
      */
-    private JobView ownedJob(UUID id) {
+    JobView ownedJob(UUID id) {
         JobView job = fetchOwned("job", () -> node.job(id), JobView::client);
         if (job.jobKind() == JobKind.RESTORE
                 && !owns(ClientOwnership.sourceClientOf(Identifier.parse(
@@ -154,7 +152,7 @@ final class OwnerAccessRules {
         return job;
     }
 
-    private FoundView findVersions(FindApi.Search search) {
+    FoundView findVersions(FindApi.Search search) {
         Resource client = ownedClient(search.client());
         return node.find(new FindApi.Search(search.pattern(), true, client.id().toString(), null, 1));
     }
@@ -172,7 +170,7 @@ final class OwnerAccessRules {
         return thing;
     }
 
-    private HistoryView history(HistoryApi.Period period) {
+    HistoryView history(HistoryApi.Period period) {
         require(period.days() <= MAX_HISTORY_DAYS, "ask a node for more than a month: the portal has the statistics");
         return node.history(
                 period.client() == null
@@ -190,7 +188,7 @@ final class OwnerAccessRules {
     }
 
     /** Tells an owner that the list may be incomplete without naming the cluster's machines. */
-    private CatalogApi.PieceList listPieces(Requests.PieceFilter filter) {
+    CatalogApi.PieceList listPieces(Requests.PieceFilter filter) {
         CatalogApi.PieceList list = node.listPieces(restrictToOwned(filter));
         return new CatalogApi.PieceList(
                 list.pieces(),
@@ -204,7 +202,7 @@ final class OwnerAccessRules {
                                         "A part of the backup system does not answer. Those that are listed can be restored.")));
     }
 
-    private List<EntryView> list(Requests.Listing listing) {
+    List<EntryView> list(Requests.Listing listing) {
         var _ = ownedBackup(listing.piece());
         require(
                 !listing.recursive() && listing.via() == null && listing.grant() == null,
@@ -212,7 +210,7 @@ final class OwnerAccessRules {
         return node.ls(listing);
     }
 
-    private JobView cancel(UUID id) {
+    JobView cancel(UUID id) {
         var _ = ownedJob(id);
         require(
                 state.job(id).filter(ClientOwnership::isOwnerJob).isPresent(),
@@ -220,7 +218,7 @@ final class OwnerAccessRules {
         return node.cancelJob(id);
     }
 
-    private JobView backUp(Requests.Backup request) {
+    JobView backUp(Requests.Backup request) {
         Resource client = ownedClient(request.client());
         require(
                 request.source() == null && !request.snapshot() && !request.acceptMissing(),
@@ -235,7 +233,7 @@ final class OwnerAccessRules {
      * Agents write as root, so an owner can restore only to the original location or to a new folder in the test folder. A
      * different target client must have the same owner, not just the same user, because other people have access to it.
      */
-    private JobView restore(Requests.Restore request) {
+    JobView restore(Requests.Restore request) {
         PieceView piece = ownedBackup(request.piece());
         Resource client = ownedClient(request.targetClient());
         Resource source = ownedClient(piece.client().toString());
@@ -275,13 +273,13 @@ final class OwnerAccessRules {
     }
 
     /** An owner sees only the undo copies of restores that owners have started. */
-    private List<UndoApi.Undoable> undoables(String id) {
-        return node.undoables(id).stream()
+    List<UndoApi.Undoable> undoables(@Nullable String id) {
+        return node.undoables(Objects.toString(id, "")).stream()
                 .filter(copy -> owns(copy.client()) && ClientOwnership.isOwnerJob(copy.id(), copy.client()))
                 .toList();
     }
 
-    private UndoApi.UndoJobs undo(UndoApi.UndoStart request) {
+    UndoApi.UndoJobs undo(UndoApi.UndoStart request) {
         List<UndoApi.Undoable> copies = undoables(request.id());
         require(!copies.isEmpty() && !request.noUndo(), "undo anything but an owner's restore that has replaced files");
         Resource client = ownedClient(copies.getFirst().client().toString());

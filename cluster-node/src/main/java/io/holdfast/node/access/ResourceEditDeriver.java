@@ -1,6 +1,7 @@
 package io.holdfast.node.access;
 
 import io.holdfast.node.api.Apis;
+import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.merge.ReturnedChange;
@@ -25,9 +26,9 @@ final class ResourceEditDeriver {
     /** Returns the resource changes that a call asks for; empty if it writes no resource of the caller's choice. */
     static Optional<Requests.Changes> of(Apis.Call call, ClusterState state) {
         return switch (call.argument()) {
-            case ResourceView view when call.name().equals("putResource") -> Optional.of(put(view));
-            case UUID id when call.name().equals("deleteResource") -> Optional.of(delete(id));
-            case Requests.Changes changes when call.name().equals("change") -> Optional.of(changes);
+            case ResourceView view when call.is(NodeApi::putResource) -> Optional.of(put(view));
+            case UUID id when call.is(NodeApi::deleteResource) -> Optional.of(delete(id));
+            case Requests.Changes changes when call.is(NodeApi::change) -> Optional.of(changes);
             case Requests.Reapply again ->
                 Optional.of(ReturnedChange.of(state, again.item())
                         .result()

@@ -8,11 +8,13 @@ import io.holdfast.node.access.CallPolicies;
 import io.holdfast.node.api.AccountView;
 import io.holdfast.node.api.AlertApi;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.GroupRestoreApi;
 import io.holdfast.node.api.HoldView;
 import io.holdfast.node.api.ImportApi;
 import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.OwnerApi;
 import io.holdfast.node.api.RehearsalView;
 import io.holdfast.node.api.Requests;
@@ -92,23 +94,23 @@ final class AuditDescriptions {
     private AuditDescriptions() {}
 
     /** Describes a request as if it had succeeded: one event, or one per resource. */
-    static List<Deed> describeRequest(String actor, String method, @Nullable Object request, ClusterState before) {
-        return switch (request) {
-            case ResourceView put when method.equals("putResource") -> List.of(describePut(actor, put, before));
-            case UUID id when method.equals("deleteResource") -> List.of(describeDelete(actor, id, before));
+    static List<Deed> describeRequest(String actor, Apis.Call call, ClusterState before) {
+        return switch (call.argument()) {
+            case ResourceView put when call.is(NodeApi::putResource) -> List.of(describePut(actor, put, before));
+            case UUID id when call.is(NodeApi::deleteResource) -> List.of(describeDelete(actor, id, before));
             case Requests.Changes all
             when !all.put().isEmpty() || !all.delete().isEmpty() ->
                 Stream.concat(
                                 all.put().stream().map(r -> describePut(actor, r, before)),
                                 all.delete().stream().map(id -> describeDelete(actor, id, before)))
                         .toList();
-            case null, default -> List.of(describeOther(actor, method, request, before));
+            case null, default -> List.of(describeOther(actor, call, before));
         };
     }
 
     /** Describes a call by its name only. */
-    static Deed nameOnly(String actor, String method) {
-        return new Deed(actor, CallPolicies.of(method).action(), "", Deed.Result.DONE, "");
+    static Deed nameOnly(String actor, Apis.Call call) {
+        return new Deed(actor, CallPolicies.of(call).action(), "", Deed.Result.DONE, "");
     }
 
     /** Combines the events of one call into a single event. */
@@ -226,7 +228,8 @@ final class AuditDescriptions {
                 .replaceAll("...");
     }
 
-    private static Deed describeOther(String actor, String method, @Nullable Object request, ClusterState state) {
+    private static Deed describeOther(String actor, Apis.Call call, ClusterState state) {
+        Object request = call.argument();
         Map<String, Object> fields = fields(request);
         Object subject = SUBJECT_FIELDS.stream()
                 .filter(fields::containsKey)
@@ -251,7 +254,7 @@ final class AuditDescriptions {
                 .flatMap(state::resource)
                 .map(r -> r.resource().name())
                 .orElse(formatValue(subject));
-        return new Deed(actor, nameOnly(actor, method).action(), name, Deed.Result.DONE, detail.toString());
+        return new Deed(actor, CallPolicies.of(call).action(), name, Deed.Result.DONE, detail.toString());
     }
 
     private static String formatValue(Object value) {

@@ -70,7 +70,7 @@ public final class AuditInterceptor {
         } catch (ApiException e) {
             if (e.isForbidden() && auditOf(call) == Audit.IF_FORBIDDEN) {
                 spool.note(
-                        AuditDescriptions.withFailure(AuditDescriptions.nameOnly(caller.id(), call.name()), e),
+                        AuditDescriptions.withFailure(AuditDescriptions.nameOnly(caller.id(), call), e),
                         origin(caller));
             }
             throw e;
@@ -106,10 +106,10 @@ public final class AuditInterceptor {
 
     private List<Deed> describe(Apis.Call call, Caller caller) {
         try {
-            return AuditDescriptions.describeRequest(caller.id(), call.name(), call.argument(), clusterState.get());
+            return AuditDescriptions.describeRequest(caller.id(), call, clusterState.get());
         } catch (RuntimeException e) {
             // Rejecting a malformed request is left to the service that handles it.
-            return List.of(AuditDescriptions.nameOnly(caller.id(), call.name()));
+            return List.of(AuditDescriptions.nameOnly(caller.id(), call));
         }
     }
 
@@ -119,6 +119,6 @@ public final class AuditInterceptor {
     }
 
     private static Audit auditOf(Apis.Call call) {
-        return CallPolicies.of(call.name()).audit();
+        return CallPolicies.of(call).audit();
     }
 }

@@ -3,6 +3,8 @@ package io.holdfast.node.audit;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Apis;
+import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Origin;
 import io.holdfast.node.api.PlanApi;
 import io.holdfast.node.api.Requests;
@@ -16,6 +18,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.BiConsumer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -35,9 +38,13 @@ class AuditDescriptionsTest {
                 Map.of("secret.l1", secret, "note.x", "SECRET"));
     }
 
-    private static Deed of(String method, Object request) {
+    private static <A> Apis.Call call(BiConsumer<NodeApi, A> method, Object request) {
+        return new Apis.Call(Apis.methodOf(api -> method.accept(api, null)), request);
+    }
+
+    private static <A> Deed of(BiConsumer<NodeApi, A> method, Object request) {
         return AuditDescriptions.combine(
-                AuditDescriptions.describeRequest("ada", method, request, ClusterState.empty()));
+                AuditDescriptions.describeRequest("ada", call(method, request), ClusterState.empty()));
     }
 
     @Test
@@ -48,8 +55,7 @@ class AuditDescriptionsTest {
                 new StateCommand.PutResource(alert("warning", "SECRET").toResource(), 0));
         assertThat(AuditDescriptions.describeRequest(
                         "ada",
-                        "change",
-                        new Requests.Changes(List.of(alert("critical", "SECRET2")), List.of(ID)),
+                        call(NodeApi::change, new Requests.Changes(List.of(alert("critical", "SECRET2")), List.of(ID))),
                         cluster.state))
                 .containsExactly(
                         new Deed(
@@ -66,11 +72,11 @@ class AuditDescriptionsTest {
 
     @Test
     void noSecretAndNoClaimedNameIsTold() {
-        Deed wish = of("putAccount", new NewWish("bob", "SECRET", "SECRET"));
+        Deed wish = of(NodeApi::putAccount, new NewWish("bob", "SECRET", "SECRET"));
         assertThat(wish).isEqualTo(new Deed("ada", "set account", "bob", Deed.Result.DONE, ""));
         FormatException malformed = new FormatException("key", "SECRET", 0, "base64");
         Deed restore = of(
-                "startRestore",
+                NodeApi::startRestore,
                 new Requests.Restore(
                         ID, "db2", "/tmp/x", "SECRET", List.of("SECRET"), "always", true, false, null, "SECRET"));
         assertThat(restore.detail())
@@ -79,9 +85,9 @@ class AuditDescriptionsTest {
                                 + ID
                                 + "; target path: /tmp/x; chosen paths only; overwrite: always; dry run; another client's piece, by a grant");
         assertThat(List.of(
-                                of("putResource", alert("warning", "SECRET")),
+                                of(NodeApi::putResource, alert("warning", "SECRET")),
                                 of(
-                                        "putResource",
+                                        NodeApi::putResource,
                                         new ResourceView(
                                                 ID,
                                                 0,
@@ -114,10 +120,11 @@ class AuditDescriptionsTest {
     @Test
     void aRunOfAPlanNamesThePlanAndWhatWasDoneToIt() {
         Deed move = of(
-                "startPlan", new PlanApi.PlanStart(ID, "shop", false, "local", false, null, false, false, null, false));
+                NodeApi::startPlan,
+                new PlanApi.PlanStart(ID, "shop", false, "local", false, null, false, false, null, false));
         assertThat(move.subject()).isEqualTo("shop");
         assertThat(move.detail()).contains("to: local");
-        Deed skip = of("controlPlan", new PlanApi.PlanControl(ID, PlanApi.PlanAction.SKIP, null));
+        Deed skip = of(NodeApi::controlPlan, new PlanApi.PlanControl(ID, PlanApi.PlanAction.SKIP, null));
         assertThat(skip.subject()).isEqualTo(ID.toString());
         assertThat(skip.detail()).isEqualTo("action: SKIP");
     }

@@ -3,7 +3,10 @@ package io.holdfast.node.api;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +23,11 @@ public final class Apis {
         /** Returns the method's name, which is unique within {@link NodeApi}. */
         public String name() {
             return method.getName();
+        }
+
+        /** Whether this is a call of the given method, as in {@code is(NodeApi::putResource)}. */
+        public <A> boolean is(BiConsumer<NodeApi, A> reference) {
+            return method.equals(methodOf(api -> reference.accept(api, null)));
         }
 
         public RestRoute route() {
@@ -49,6 +57,17 @@ public final class Apis {
                 .findFirst()
                 .orElseThrow(
                         () -> ApiException.notFound("This node does not serve " + call.route(), "Ask another node"))));
+    }
+
+    /** Returns the one method of {@link NodeApi} that {@code reference} calls. */
+    public static Method methodOf(Consumer<NodeApi> reference) {
+        List<Method> called = new ArrayList<>();
+        reference.accept((NodeApi) Proxy.newProxyInstance(
+                NodeApi.class.getClassLoader(), new Class<?>[] {NodeApi.class}, (_, method, _) -> {
+                    called.add(method);
+                    return null;
+                }));
+        return called.getFirst();
     }
 
     /** Dispatches every call to one function. */
