@@ -34,7 +34,7 @@ public record RetentionFields(boolean forever, String amount, String unit, Map<S
             "hours", Duration.ofHours(1),
             "days", Duration.ofDays(1),
             "weeks", Duration.ofDays(7),
-            "years", Duration.ofDays(365));
+            "years", Duration.ofDays(366));
 
     static RetentionFields of(Retention rule) {
         Duration time = rule.keepFor().orElse(Duration.ZERO);

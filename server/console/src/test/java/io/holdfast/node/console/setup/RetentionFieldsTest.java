@@ -28,13 +28,14 @@ class RetentionFieldsTest {
     void numbersMakeARule() {
         assertThat(typed(" 2 ", "weeks", "12").toRetention()).hasToString("P14D, monthly 12");
         assertThat(typed("0", "days", "12").toRetention()).hasToString("monthly 12");
+        assertThat(typed("7", "years", "").toRetention()).isEqualTo(Retention.parse("7y"));
     }
 
     @Test
     void emptyFieldsDoNotMeanForeverAndABadNumberIsNamed() {
         assertThat(typed("", "days", "0").validationError()).contains("at least one number");
         assertThat(typed("1.5", "days", "").validationError()).startsWith("The number of days must");
-        assertThat(typed("400", "years", "").validationError()).endsWith("from 0 to 301.");
+        assertThat(typed("400", "years", "").validationError()).endsWith("from 0 to 300.");
         assertThat(typed("1", "days", "-1").validationError()).startsWith("Monthly must");
         assertThat(typed("1", "days", "9".repeat(30)).validationError()).startsWith("Monthly must");
     }
