@@ -1,6 +1,7 @@
 package io.holdfast.portal;
 
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.JobSearchApi;
 import io.holdfast.node.api.JobSearchApi.Row;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.OwnerApi;
@@ -50,15 +51,12 @@ public class MyDataPageController {
 
     @Get("/jobs/{id}")
     HttpResponse<?> showJob(PortalRequest request, UUID id) {
+        // The row first: if it says that the job has ended, the job that is read next has the cause.
+        JobSearchApi.Row row = request.api().jobCourse(id).job();
         JobView job = request.api().job(id);
         return job.jobKind().writesBackup()
-                ? request.render(
-                        "backup",
-                        new Backup(
-                                request.system(String.valueOf(job.client())),
-                                job,
-                                request.api().jobCourse(id).job()))
-                : OwnerRestoreController.show(request, job);
+                ? request.render("backup", new Backup(request.system(String.valueOf(job.client())), job, row))
+                : OwnerRestoreController.show(request, job, row);
     }
 
     @Post("/jobs/{id}/cancel")

@@ -7,6 +7,7 @@ import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.FindApi;
 import io.holdfast.node.api.FoundView;
+import io.holdfast.node.api.JobSearchApi;
 import io.holdfast.node.api.JobSearchApi.Row;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.OwnerApi;
@@ -438,12 +439,12 @@ public class OwnerRestoreController {
         return RestorePlan.of(job, request.api().piece(piece));
     }
 
-    private static Restore fetchRestore(PortalRequest request, JobView job) {
+    private static Restore fetchRestore(PortalRequest request, JobView job, JobSearchApi.Row row) {
         RestoreJobPageModel jobModel = new RestoreJobPageModel(job, planOf(request, job), job.id(), false, 0, null);
         return new Restore(
                 request.system(jobModel.plan().selection().piece().client()),
                 jobModel,
-                request.api().jobCourse(job.id()).job(),
+                row,
                 null,
                 null,
                 !jobModel.isRunning()
@@ -452,8 +453,8 @@ public class OwnerRestoreController {
                         && !request.api().undoables(job.id().toString()).isEmpty());
     }
 
-    static HttpResponse<?> show(PortalRequest request, JobView job) {
-        Restore restore = fetchRestore(request, job);
+    static HttpResponse<?> show(PortalRequest request, JobView job, JobSearchApi.Row row) {
+        Restore restore = fetchRestore(request, job, row);
         if (restore.jobModel().isDryRun()) {
             return request.render("review", restore);
         }
@@ -477,7 +478,8 @@ public class OwnerRestoreController {
 
     @Post("/jobs/{id}/start")
     HttpResponse<?> start(PortalRequest request, UUID id) {
-        Restore tried = fetchRestore(request, request.api().job(id));
+        Restore tried = fetchRestore(
+                request, request.api().job(id), request.api().jobCourse(id).job());
         if (!tried.canStart()
                 || (tried.jobModel().overwritesFiles()
                         && request.field("overwrite").isEmpty())) {

@@ -483,4 +483,13 @@ class PortalPagesTest {
                 .containsPattern("since \\d Dec 2026, \\d\\d:\\d\\d [A-Z]{3}")
                 .doesNotContain("holdfast backup", "--accept");
     }
+
+    @Test
+    void aJobIsReadAfterItsOutcomeSoThatNoFailureLacksItsCause() throws Exception {
+        setRestore(SYSTEM, JobView.State.OPEN, RestoreSpec.to("/srv"));
+
+        page("/jobs/" + JOB);
+
+        assertThat(CALLS).extracting(Apis.Call::name).containsSubsequence("jobCourse", "job");
+    }
 }
