@@ -35,6 +35,8 @@ class OldLinuxIT {
             echo root:x:0:0::/: >root/etc/passwd
             mount --bind -o ro "$SYSROOT/lib64" root/lib64
             mount -t proc proc root/proc
+            mkdir root/bound root/plain
+            mount --bind root/plain root/bound
             IFS=:
             for path in /dev/null /dev/random /dev/urandom $JDK $CLASSPATH; do
                 [ -e "$path" ] || continue
@@ -87,6 +89,13 @@ class OldLinuxIT {
         public static void main(String[] args) throws Throwable {
             assertThat(Files.readString(Path.of("/proc/self/maps"))).contains("libc-2.17.so");
             refuseCallsAfter(Long.parseLong(args[0]));
+            // Backups miss a bind mount, and exact restores delete through one, unless it is seen.
+            assertThat(Posix.stat(Posix.AT_FDCWD, "/bound".getBytes(UTF_8)).mountRoot())
+                    .isTrue();
+            assertThat(Posix.stat(Posix.AT_FDCWD, "/plain".getBytes(UTF_8)).mountRoot())
+                    .isFalse();
+            int bound = Posix.openat(Posix.AT_FDCWD, "/bound".getBytes(UTF_8), Posix.O_DIRECTORY, 0);
+            assertThat(Posix.fstat(bound, new byte[0]).mountRoot()).isTrue();
             try (AgentFixture agent =
                     new AgentFixture(Path.of("/tmp/agent"), new MemoryChunkStore(UUID.randomUUID()))) {
                 JobOrder backup = agent.backupOrder(Path.of("/source"), "full").build();

@@ -168,7 +168,7 @@ public class FileScanner {
      * @param changed when any attribute was last changed
      * @param special {@code st_rdev} of a device
      * @param blocks allocated 512-byte blocks
-     * @param mountRoot whether something is mounted here, even from the same file system; false before Linux 5.8
+     * @param mountRoot whether something is mounted here, even from the same file system. Before Linux 5.8, of folders only
      */
     public record Stat(
             int mode,

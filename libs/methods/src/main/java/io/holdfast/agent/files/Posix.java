@@ -5,6 +5,7 @@ import static java.lang.foreign.ValueLayout.JAVA_BYTE;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
+import com.google.common.primitives.Bytes;
 import io.holdfast.chunk.Timestamp;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -59,6 +60,7 @@ final class Posix {
     static final int ENOSPC = 28;
     static final int ERANGE = 34;
     private static final int ENOSYS = 38;
+    private static final int EOVERFLOW = 75;
     static final int ELOOP = 40;
     static final int ENODATA = 61;
     static final int EOPNOTSUPP = 95;
@@ -108,6 +110,8 @@ final class Posix {
     private static final MethodHandle STATX =
             syscall(332, 291, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT, JAVA_INT, ADDRESS);
     private static final MethodHandle NEWFSTATAT = syscall(262, 79, JAVA_INT, JAVA_INT, ADDRESS, ADDRESS, JAVA_INT);
+    private static final MethodHandle NAME_TO_HANDLE_AT =
+            syscall(303, 264, JAVA_INT, JAVA_INT, ADDRESS, ADDRESS, ADDRESS, JAVA_INT);
     private static final MethodHandle IOCTL = variadic("ioctl", 2, JAVA_INT, JAVA_INT, JAVA_LONG, ADDRESS);
     private static final MethodHandle FCNTL = variadic("fcntl", 2, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS);
     private static final MethodHandle MKDIRAT = handle("mkdirat", JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT);
@@ -380,7 +384,7 @@ final class Posix {
                 stat.getLong(IS_ARM64 ? 32 : 40),
                 stat.getInt(IS_ARM64 ? 20 : 16),
                 stat.getLong(64),
-                false);
+                isMountedFolder(folderFd, name, stat.getInt(IS_ARM64 ? 16 : 24)));
     }
 
     private static FileScanner.Stat statx(int folderFd, byte[] name, int flags, byte[] path) throws Failure {
@@ -401,7 +405,39 @@ final class Posix {
                 makedev(statx.getInt(128), statx.getInt(132)),
                 statx.getInt(16),
                 statx.getLong(48),
-                (statx.getLong(8) & STATX_ATTR_MOUNT_ROOT) != 0);
+                (statx.getLong(56) & STATX_ATTR_MOUNT_ROOT) != 0
+                        ? (statx.getLong(8) & STATX_ATTR_MOUNT_ROOT) != 0
+                        : isMountedFolder(folderFd, name, statx.getChar(28)));
+    }
+
+    /** Before Linux 5.8, only the mount's id tells a bind mount from a folder of the same file system. */
+    private static boolean isMountedFolder(int folderFd, byte[] name, int mode) {
+        if ((mode & S_IFMT) != S_IFDIR) {
+            return false;
+        }
+        int slash = Bytes.lastIndexOf(name, (byte) '/');
+        byte[] parent = name.length == 0 ? new byte[] {'.', '.'} : Arrays.copyOf(name, slash + 1);
+        try {
+            return mountId(folderFd, name) != mountId(folderFd, parent);
+        } catch (Failure _) {
+            return false; // the file system has no handles, so callers have only the device to compare
+        }
+    }
+
+    private static int mountId(int folderFd, byte[] name) throws Failure {
+        SyscallBuffer memory = SyscallBuffer.begin();
+        // A handle without room makes the call fail with EOVERFLOW, after it has stored the mount's id.
+        MemorySegment handle = memory.allocate(8, 8).fill((byte) 0);
+        MemorySegment id = memory.allocate(4, 4);
+        try {
+            call("name_to_handle_at", name, memory, (arena, state) -> (int)
+                    NAME_TO_HANDLE_AT.invokeExact(state, folderFd, cString(arena, name), handle, id, AT_EMPTY_PATH));
+        } catch (Failure e) {
+            if (e.errno() != EOVERFLOW) {
+                throw e;
+            }
+        }
+        return id.get(JAVA_INT, 0);
     }
 
     /** A device number as {@code mknod} takes it. */
