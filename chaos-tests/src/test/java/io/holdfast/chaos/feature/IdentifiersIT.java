@@ -132,6 +132,12 @@ class IdentifiersIT {
         assertThat(cluster.holdfast.execute("ls", "crit:/xyz").err())
                 .as("they are not the client's own")
                 .contains("no backup of /xyz");
+
+        sh("debugfs -w -R 'feature needs_recovery' fc0");
+        assertThat(cluster.says(
+                        6, "job", "run", printed.replaceAll("<.*>", "device:fc0"), filled(OUTPUT, own.client())))
+                .contains("another machine has this volume mounted");
+        assertThat(piece(newest().piece()).optional()).containsEntry("leftOut", "1");
     }
 
     @Test

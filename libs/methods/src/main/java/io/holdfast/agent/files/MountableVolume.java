@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
 import org.slf4j.Logger;
@@ -33,6 +34,11 @@ record MountableVolume(Path home, String name, String device, String type, List<
 
     private static final Logger log = LoggerFactory.getLogger(MountableVolume.class);
     private static final Duration COMMAND_TIMEOUT = Duration.ofMinutes(10);
+
+    /** Where the superblock has {@code s_feature_incompat}. */
+    private static final int EXT_FEATURES_OFFSET = 1024 + 0x60;
+
+    private static final int EXT_NEEDS_RECOVERY = 0x4;
 
     /** @throws JobFailed if the {@code volumes} file has no such entry */
     static MountableVolume named(Path home, String name) throws IOException {
@@ -76,6 +82,19 @@ record MountableVolume(Path home, String name, String device, String type, List<
     /** Stable across jobs, so that the file cache stays valid. */
     Path mountPoint() {
         return MOUNT_ROOT.resolve(id());
+    }
+
+    /** Whether it is an ext file system whose journal has changes that its mount will not replay, as while another machine uses it. */
+    boolean skipsJournal() throws IOException {
+        if (!type.startsWith("ext")
+                || Collections.disjoint(options, List.of("noload", "norecovery"))
+                || !Files.exists(Path.of(device))) {
+            return false;
+        }
+        try (InputStream in = Files.newInputStream(Path.of(device))) {
+            byte[] start = in.readNBytes(EXT_FEATURES_OFFSET + 1);
+            return start.length > EXT_FEATURES_OFFSET && (start[EXT_FEATURES_OFFSET] & EXT_NEEDS_RECOVERY) != 0;
+        }
     }
 
     private String id() {

@@ -208,8 +208,13 @@ public final class VolumeMethod implements Method {
 
         @Override
         public Outcome.Builder run(JobStorage storage, JobMonitor monitor) throws IOException {
+            if (Objects.requireNonNull(volume).skipsJournal()) {
+                monitor.leaveOut(
+                        new byte[0],
+                        "another machine has this volume mounted, or did not unmount it, so its files may be outdated or damaged. Back up a clone, without the option noload");
+            }
             Objects.requireNonNull(lease).mount(false);
-            Identifier input = atMountPoint(backup.input(), Objects.requireNonNull(volume), files.sourceParameters());
+            Identifier input = atMountPoint(backup.input(), volume, files.sourceParameters());
             return files.source(new Backup(
                             input, backup.piece(), backup.keys(), backup.incremental(), backup.epoch(), backup.order()))
                     .run(storage, monitor)
