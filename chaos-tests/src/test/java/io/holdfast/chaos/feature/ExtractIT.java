@@ -18,7 +18,6 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** The real command reads backups without an agent: through a node, and from a copy of a store's disk. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-@Tag("gate")
 class ExtractIT {
     private static final String PASSPHRASE = " --passphrase-file passphrase ";
     private static final String DISK = " --store sample/store" + PASSPHRASE;
@@ -52,6 +51,7 @@ class ExtractIT {
     }
 
     @Test
+    @Tag("gate")
     void oneCommandBringsAFileBackFromABareDisk() throws Exception {
         sh(0, "mkdir here; HOLDFAST_CONTEXT=none holdfast extract crit:$S/docs/note.txt --target here" + DISK);
         assertThat(cluster.folder.resolve("here/note.txt"))
@@ -91,6 +91,7 @@ class ExtractIT {
     }
 
     @Test
+    @Tag("gate")
     void aMountEqualsTheSource() throws Exception {
         sh(0, """
                 mkdir mnt
