@@ -175,24 +175,19 @@ public record DumpLoadCheck(Path home) {
 
     /** An object may fail only because it needs what the real server has, such as another database. */
     private static DumpCheck.Builder load(ScratchServerLauncher.Loader loader) throws IOException {
-        String reason;
         try {
-            loader.load(false);
-            return result(DumpCheck.Result.LOADED, "loaded into a scratch server");
-        } catch (JobFailed e) {
-            reason = String.valueOf(e.getMessage());
-        }
-        if (reason.contains(RestoreUndoLog.SKIP_FAILED)) {
             try {
+                loader.load(false);
+                return result(DumpCheck.Result.LOADED, "loaded into a scratch server");
+            } catch (ObjectFailed e) {
                 loader.load(true);
                 return result(
                         DumpCheck.Result.LOADED_IN_PART,
-                        "loaded into a scratch server only with skip-failed. Without it: " + reason);
-            } catch (JobFailed e) {
-                reason = String.valueOf(e.getMessage());
+                        "loaded into a scratch server only with skip-failed. Without it: " + e.getMessage());
             }
+        } catch (JobFailed e) {
+            return result(DumpCheck.Result.FAILED, "does not load into a scratch server. " + e.getMessage());
         }
-        return result(DumpCheck.Result.FAILED, "does not load into a scratch server. " + reason);
     }
 
     private static DumpCheck.Builder bytesOnlyResult(String reason) {

@@ -24,7 +24,7 @@ final class MariaDbFailedObjects {
     void add(Map<MariaDbObject, Failure> newFailures) throws JobFailed {
         newFailures.forEach(failures::putIfAbsent);
         if (!skipFailed && !failures.isEmpty()) {
-            throw new JobFailed(
+            throw new ObjectFailed(
                     "Nothing was restored into database %s: cannot create %s. Remove the cause, or add ?%s to the target to restore the rest"
                             .formatted(target, NameListFormat.abbreviate(descriptions()), RestoreUndoLog.SKIP_FAILED));
         }

@@ -163,7 +163,7 @@ final class PgDumpArchive {
     }
 
     static JobFailed objectFailure(String object, String error) {
-        return new JobFailed(
+        return new ObjectFailed(
                 "%s cannot be restored: %s. The target is unchanged. Remove the cause, or restore without it: add '%s' to the target, as in --target 'postgres://NAME?%3$s'"
                         .formatted(object, error, RestoreUndoLog.SKIP_FAILED));
     }

@@ -4,7 +4,7 @@ import io.holdfast.standard.EndReason;
 import java.io.IOException;
 
 /** A job cannot be done. The message says what happened, to which thing, and what to do next. */
-public final class JobFailed extends IOException {
+public class JobFailed extends IOException {
     private static final long serialVersionUID = 1;
 
     private final EndReason reason;
