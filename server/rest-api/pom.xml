@@ -20,6 +20,7 @@
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-annotations</artifactId></dependency>
     <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-databind</artifactId></dependency>
     <dependency><groupId>com.github.therapi</groupId><artifactId>therapi-runtime-javadoc</artifactId></dependency>
+    <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId></dependency>
     <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-context</artifactId></dependency>
     <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-core</artifactId></dependency>
     <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-http</artifactId></dependency>

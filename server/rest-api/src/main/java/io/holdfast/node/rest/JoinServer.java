@@ -1,5 +1,7 @@
 package io.holdfast.node.rest;
 
+import com.google.common.collect.HashMultiset;
+import com.google.common.collect.Multiset;
 import io.holdfast.common.BindAddressChooser;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.config.NodeConfig;
@@ -72,6 +74,7 @@ public final class JoinServer implements AutoCloseable {
     private static final int RESPONSE_TIMEOUT_SECONDS = 60;
     private static final int DOWNLOAD_TIMEOUT_SECONDS = 1800;
     private static final int MAX_DOWNLOADERS = 32;
+    private static final int MAX_DOWNLOADS_EACH = 2;
     private static final int MAX_LINE_BYTES = 256;
     private static final int MAX_HEADER_BYTES = 2048;
     private static final Pattern FETCH_PATTERN =
@@ -83,7 +86,7 @@ public final class JoinServer implements AutoCloseable {
     private final Supplier<Optional<Path>> agentArchive;
     private final EventLoopGroup eventLoop;
     private final HandshakeMemoryLimiter handshakeLimiter = new HandshakeMemoryLimiter();
-    private final BoundedCounters<UUID> downloads = new BoundedCounters<>(2, MAX_DOWNLOADERS);
+    private final Multiset<UUID> downloads = HashMultiset.create();
     private int port;
 
     private JoinServer(TlsMaterial material, JoinHandler handler, Supplier<Optional<Path>> agentArchive)
@@ -266,14 +269,21 @@ public final class JoinServer implements AutoCloseable {
             Optional<Path> file = agentArchive.get();
             if (file.isEmpty()) {
                 refuse(HttpResponseStatus.NOT_FOUND, "This node's installation has no agent archive");
-            } else if (!downloads.tryAcquire(invitation)) {
+            } else if (!mayDownload(invitation)) {
                 refuse(HttpResponseStatus.SERVICE_UNAVAILABLE, "Too many agent downloads at the moment");
             } else {
-                channel.closeFuture().addListener(_ -> downloads.release(invitation));
+                downloads.add(invitation);
+                channel.closeFuture().addListener(_ -> downloads.remove(invitation));
                 resetDeadline(DOWNLOAD_TIMEOUT_SECONDS);
                 ChunkedNioFile chunks = new ChunkedNioFile(file.get().toFile());
                 send(HttpResponseStatus.OK, chunks.length(), new HttpChunkedInput(chunks));
             }
+        }
+
+        private boolean mayDownload(UUID invitation) {
+            return downloads.contains(invitation)
+                    ? downloads.count(invitation) < MAX_DOWNLOADS_EACH
+                    : downloads.elementSet().size() < MAX_DOWNLOADERS;
         }
 
         private void refuse(HttpResponseStatus status, String message) {
