@@ -55,7 +55,7 @@ final class JavadocText {
 
     private static String constant(String name, Class<?> owner) {
         return ReflectionUtils.findField(owner, name).isPresent()
-                ? String.valueOf(ReflectionUtils.getField(owner, name, null))
+                ? String.valueOf(ReflectionUtils.getField(owner, name, owner))
                 : constant(name, owner.getEnclosingClass());
     }
 }

@@ -67,9 +67,10 @@ final class OpenApiDocument {
                     .put("name", parameter.name())
                     .put("in", parameter.inPath() ? "path" : "query")
                     .put("required", parameter.isRequired());
+            RecordComponent field = parameter.field();
             OpenApiSchemas.describe(
                     described,
-                    parameter.field() instanceof RecordComponent field
+                    field != null
                             ? JavadocText.of(field)
                             : JavadocText.ofParameter(javadoc.getParams(), parameter.name(), api));
             ObjectNode schema = schemas.of(parameter.type());

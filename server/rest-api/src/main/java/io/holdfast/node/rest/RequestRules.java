@@ -32,7 +32,8 @@ final class RequestRules {
             case PeopleApi.AccountChange change -> change.fields().forEach(RequestRules::requireField);
             default -> {}
         }
-        return caller.signed() instanceof Caller.Signed signed ? withOperation(body, signed.operation()) : body;
+        Caller.Signed signed = caller.signed();
+        return signed == null ? body : withOperation(body, signed.operation());
     }
 
     /** Returns a body field's value, or throws a usage error if the client left it out. */
