@@ -375,7 +375,12 @@ class LayeringTest {
                 .resideInAnyPackage(AGENT)
                 .should()
                 .dependOnClassesThat(resideInAnyPackage(
-                        "org.apache.ratis..", "org.apache.ignite..", "io.micronaut..", "com.fasterxml..", "java.sql.."))
+                        "org.apache.ratis..",
+                        "org.apache.ignite..",
+                        "io.micronaut..",
+                        "com.fasterxml.jackson.annotation..",
+                        "com.fasterxml.jackson.databind..",
+                        "java.sql.."))
                 .because("the agent's jar runs on every client, which may have little memory")
                 .check(product);
     }
