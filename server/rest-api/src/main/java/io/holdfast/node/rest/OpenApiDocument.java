@@ -5,9 +5,9 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.github.therapi.runtimejavadoc.MethodJavadoc;
 import com.github.therapi.runtimejavadoc.RuntimeJavadoc;
 import io.holdfast.node.api.RestRoute;
+import io.holdfast.standard.Letters;
 import io.micronaut.http.MediaType;
 import java.lang.reflect.RecordComponent;
-import java.util.Locale;
 import org.yaml.snakeyaml.Yaml;
 
 /** The OpenAPI description of the routes, in the words of their Javadoc. It omits those that only portals may call. */
@@ -38,7 +38,7 @@ final class OpenApiDocument {
         for (RestRoute route : RestRoute.all()) {
             if (!route.isForPortals()) {
                 paths.withObjectProperty(RestRoute.PREFIX + route.path())
-                        .set(route.verb().toLowerCase(Locale.ROOT), operation(route));
+                        .set(Letters.lower(route.verb()), operation(route));
             }
         }
         ObjectNode health = paths.get(RestRoute.PREFIX + "/health").get("get").deepCopy();
