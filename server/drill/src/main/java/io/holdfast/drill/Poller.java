@@ -1,19 +1,15 @@
 package io.holdfast.drill;
 
-import io.holdfast.common.Retry;
 import io.holdfast.drill.process.CliDriver;
 import io.holdfast.drill.process.CliDriver.CommandFailed;
 import io.holdfast.drill.process.ClusterProcesses;
 import io.holdfast.node.api.StatusView;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
 
 /** Polls for a condition, and fails with the last answer on timeout. */
 final class Poller {
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
-
     private final ClusterProcesses processes;
     private final CliDriver cli;
 
@@ -40,7 +36,7 @@ final class Poller {
     StatusView awaitStatus(
             String description, List<String> requiredProcesses, double timeoutSeconds, Condition<StatusView> condition)
             throws DrillFailed, InterruptedException {
-        Retry retry = Retry.upTo(Duration.ofMillis(Math.round(timeoutSeconds * 1000)), POLL_INTERVAL);
+        double deadline = nowSeconds() + timeoutSeconds;
         String last = "no answer";
         while (true) {
             requireAlive(requiredProcesses);
@@ -54,10 +50,11 @@ final class Poller {
             } catch (CommandFailed notYet) {
                 last = notYet.getMessage();
             }
-            if (!retry.pause()) {
+            if (nowSeconds() > deadline) {
                 throw new DrillFailed("waited %s for %s; last seen: %s"
                         .formatted(UnitFormat.seconds(timeoutSeconds), description, last));
             }
+            pause();
         }
     }
 
@@ -68,21 +65,22 @@ final class Poller {
             Condition<T> condition,
             Function<T, String> formatter)
             throws DrillFailed, CommandFailed, InterruptedException {
-        Retry retry = Retry.upTo(Duration.ofMillis(Math.round(timeoutSeconds * 1000)), POLL_INTERVAL);
+        double deadline = nowSeconds() + timeoutSeconds;
         while (true) {
             T now = query.get();
             if (condition.test(now)) {
                 return now;
             }
-            if (!retry.pause()) {
+            if (nowSeconds() > deadline) {
                 throw new DrillFailed("waited %s for %s; last seen: %s"
                         .formatted(UnitFormat.seconds(timeoutSeconds), description, formatter.apply(now)));
             }
+            pause();
         }
     }
 
     static void pause() throws InterruptedException {
-        Thread.sleep(POLL_INTERVAL);
+        Thread.sleep(50);
     }
 
     static double nowSeconds() {
