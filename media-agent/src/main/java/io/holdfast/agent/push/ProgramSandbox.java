@@ -2,6 +2,7 @@ package io.holdfast.agent.push;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.fasterxml.jackson.core.JsonFactory;
 import io.holdfast.agent.packages.PackageManifest;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
@@ -12,6 +13,8 @@ import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The restrictions on one run of a package's program. {@link #wrap} returns the sandboxed command line, and {@link SandboxMain}
@@ -75,7 +78,10 @@ record ProgramSandbox(
                 "-XX:+DisplayVMOutputToStderr",
                 "--enable-native-access=ALL-UNNAMED",
                 "-cp",
-                classPathEntry(SandboxMain.class) + File.pathSeparator + classPathEntry(Json.class),
+                Stream.of(SandboxMain.class, Json.class, JsonFactory.class)
+                        .map(ProgramSandbox::classPathEntry)
+                        .distinct()
+                        .collect(Collectors.joining(File.pathSeparator)),
                 SandboxMain.class.getName(),
                 // Base64 keeps the argument intact in any locale.
                 Base64.getEncoder().encodeToString(json.print().getBytes(UTF_8)));
