@@ -25,7 +25,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -83,7 +82,6 @@ class CollectionIT {
     }
 
     @Test
-    @Tag("gate")
     void expiredDataGoesFromBothSitesAndNothingElse() throws Exception {
         try (SmallCluster cluster = new SmallCluster(CollectionIT::impatient)) {
             TestCliDriver holdfast = cluster.holdfast;

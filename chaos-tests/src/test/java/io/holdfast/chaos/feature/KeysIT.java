@@ -27,7 +27,6 @@ import java.util.UUID;
 import java.util.function.Function;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -131,7 +130,6 @@ class KeysIT {
     }
 
     @Test
-    @Tag("gate")
     void oldBackupsOpenWithTheNewPassphraseAlone() throws Exception {
         try (SmallCluster started = new SmallCluster()) {
             cluster = started;

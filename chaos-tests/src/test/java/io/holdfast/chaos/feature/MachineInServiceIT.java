@@ -13,7 +13,6 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A machine with outdated files takes over. Both agents read one folder, into which the test puts the disk of the machine at work. */
@@ -36,7 +35,6 @@ class MachineInServiceIT {
     }
 
     @Test
-    @Tag("gate")
     void aRestoreConfirmsTheStandInAndThenTheOriginal() throws Exception {
         cluster.loseLocalSiteAndFailOver();
         cluster.sh("mv source december; cp -a march source");

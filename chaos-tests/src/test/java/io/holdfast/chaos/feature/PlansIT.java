@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Warm stand-ins and recovery plans for files. Each agent has its own disk at the source's path, by a mount namespace. Needs root. */
@@ -82,7 +81,6 @@ class PlansIT {
     }
 
     @Test
-    @Tag("gate")
     void theShopGoesToDrAndHomeWithEveryOrder() throws Exception {
         cluster.sh("echo 2 >>local/orders; rm -r local/d1");
         backUpAndAwait(State.CURRENT);

@@ -12,7 +12,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
@@ -102,7 +101,6 @@ class RcloneIT {
 
     @Test
     @Order(1)
-    @Tag("gate")
     void filesStaySingleFiles() throws Exception {
         assertThat(backup().files()).isEqualTo(11 + 1111);
 

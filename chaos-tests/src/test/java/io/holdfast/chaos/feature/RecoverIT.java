@@ -18,7 +18,6 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Bare machines come up from the MBR that {@code init} wrote, the passphrase, and a store or the other site. The agents run on all the while. */
@@ -86,7 +85,6 @@ class RecoverIT {
     }
 
     @Test
-    @Tag("gate")
     void oneSiteComesBackFromItsStore() throws Exception {
         // Only a real process has a log of its own.
         try (SmallCluster cluster = SmallCluster.oneSite("agent-crit-local")) {

@@ -24,7 +24,6 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.UUID;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -32,7 +31,6 @@ import org.junit.jupiter.api.Test;
  * operator wants is applied, and only a signature frees the way home. What was backed up meanwhile flows
  * home once: {@code ops/bench/catch-up} runs this and shows the ratio.
  */
-@Tag("gate")
 class ReturnIT {
     private static final long MISSING_BYTES = 80L << 20;
 

@@ -9,7 +9,6 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Undo as an operator uses it, on a client whose stand-in sees another disk at the same place. */
@@ -59,7 +58,6 @@ class UndoIT {
     }
 
     @Test
-    @Tag("gate")
     void aRestoreIsUndoneAndItsCopyIsNoBackup() throws Exception {
         String backups = cluster.says(0, "backups", "--client", "crit");
         cluster.sh("cd local/www; echo 2 >page; rm old; echo new >upload; echo kept >a.log; cp -a . ../../before");

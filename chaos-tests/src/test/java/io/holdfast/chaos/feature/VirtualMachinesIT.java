@@ -14,7 +14,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
@@ -76,7 +75,6 @@ class VirtualMachinesIT {
 
     @Test
     @Order(1)
-    @Tag("gate")
     void anImageIsStoredWithoutItsHolesAndZeros() throws Exception {
         host.sh("""
                 head -c 3000000 /dev/urandom >a.img; head -c 8M /dev/zero >>a.img
@@ -97,7 +95,6 @@ class VirtualMachinesIT {
 
     @Test
     @Order(2)
-    @Tag("gate")
     void aDeviceIsRestoredToADevice() throws Exception {
         host.sh("""
                 mkdir tree mnt; echo kept >tree/file; mkfs.ext4 -q -d tree old 16M

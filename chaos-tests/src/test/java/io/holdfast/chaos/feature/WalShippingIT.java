@@ -19,7 +19,6 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 
@@ -139,7 +138,6 @@ class WalShippingIT {
 
     @Test
     @Order(1)
-    @Tag("gate")
     void noSlotIsMadeThatCouldFillTheDisk() throws Exception {
         JobView warned = cluster.ended(cluster.holdfast.startBackup("crit").id());
 
@@ -159,7 +157,6 @@ class WalShippingIT {
 
     @Test
     @Order(2)
-    @Tag("gate")
     void anyMomentOfTheRunningJobCanBeRestored() throws Exception {
         insert("a");
         Instant first = nextSecond();
