@@ -208,18 +208,20 @@ public final class VolumeMethod implements Method {
 
         @Override
         public Outcome.Builder run(JobStorage storage, JobMonitor monitor) throws IOException {
-            if (Objects.requireNonNull(volume).skipsJournal()) {
-                monitor.leaveOut(
+            boolean isTorn = Objects.requireNonNull(volume).skipsJournal();
+            if (isTorn) {
+                monitor.warning(
                         new byte[0],
                         "another machine has this volume mounted, or did not unmount it, so its files may be outdated or damaged. Back up a clone, without the option noload");
             }
             Objects.requireNonNull(lease).mount(false);
             Identifier input = atMountPoint(backup.input(), volume, files.sourceParameters());
-            return files.source(new Backup(
+            Outcome.Builder outcome = files.source(new Backup(
                             input, backup.piece(), backup.keys(), backup.incremental(), backup.epoch(), backup.order()))
                     .run(storage, monitor)
                     .clearMounted() // these paths are below the agent's mount point, not the source
                     .clearHalfRestored();
+            return outcome.setLeftOut(outcome.getLeftOut() + (isTorn ? 1 : 0));
         }
 
         @Override
