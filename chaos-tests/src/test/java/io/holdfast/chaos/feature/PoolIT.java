@@ -17,7 +17,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A single store becomes a pool, loses a member, goes through a disaster and comes home; every backup is restored byte for byte. */
@@ -110,7 +109,6 @@ class PoolIT {
     }
 
     @Test
-    @Tag("gate")
     void aStoreBecomesAPoolThatLosesAMemberAndItsSite() throws Exception {
         try (SmallCluster c = new SmallCluster(
                 launch -> {
