@@ -4,10 +4,12 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.github.therapi.runtimejavadoc.MethodJavadoc;
 import com.github.therapi.runtimejavadoc.RuntimeJavadoc;
+import com.google.common.base.Suppliers;
 import io.holdfast.node.api.RestRoute;
 import io.holdfast.standard.Letters;
 import io.micronaut.http.MediaType;
 import java.lang.reflect.RecordComponent;
+import java.util.function.Supplier;
 import org.yaml.snakeyaml.Yaml;
 
 /** The OpenAPI description of the routes, in the words of their Javadoc. It omits those that only portals may call. */
@@ -19,13 +21,15 @@ final class OpenApiDocument {
             Errors are ErrorView; 409 refused by mode or epoch, 504 outcome unknown, 503 certainly not done, try later.\
             """;
 
+    private static final Supplier<String> YAML = Suppliers.memoize(() -> new OpenApiDocument().write());
+
     private final ObjectMapper mapper = new ObjectMapper();
     private final OpenApiSchemas schemas = new OpenApiSchemas(mapper);
 
     private OpenApiDocument() {}
 
     static String yaml() {
-        return new OpenApiDocument().write();
+        return YAML.get();
     }
 
     private String write() {
