@@ -137,7 +137,19 @@ class IdentifiersIT {
         assertThat(cluster.says(
                         6, "job", "run", printed.replaceAll("<.*>", "device:fc0"), filled(OUTPUT, own.client())))
                 .contains("another machine has this volume mounted");
-        assertThat(piece(newest().piece()).optional()).containsEntry("leftOut", "1");
+        PieceView torn = piece(newest().piece());
+        assertThat(torn.optional()).containsEntry("leftOut", "1");
+        assertThat(cluster.says(
+                        6,
+                        "extract",
+                        torn.piece().toString(),
+                        "--target",
+                        dir + "/torn",
+                        "--passphrase-file",
+                        cluster.passphrase.toString(),
+                        "--store",
+                        cluster.folder + "/cluster/nodes/l1/data/store"))
+                .contains("another machine has this volume mounted");
     }
 
     @Test

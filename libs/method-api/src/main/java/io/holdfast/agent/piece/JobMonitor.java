@@ -13,9 +13,11 @@ import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CancellationException;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
@@ -70,6 +72,7 @@ public final class JobMonitor {
     private final LongAdder bytesNew = new LongAdder();
     private final LongAdder bytesStored = new LongAdder();
     private final LongAdder skippedCount = new LongAdder();
+    private final List<String> lastingOmissions = new CopyOnWriteArrayList<>();
     private final LongAdder sparseBlocks = new LongAdder();
     private final AtomicInteger warnings = new AtomicInteger();
     private final AtomicInteger errors = new AtomicInteger();
@@ -329,6 +332,12 @@ public final class JobMonitor {
         lacks(path, message);
     }
 
+    /** Like {@link #leaveOut}, for a fault of the whole source that is known before it is read, and that no second reading mends. */
+    public void leaveOutOfEveryPass(String message) {
+        lastingOmissions.add(message);
+        leaveOut(new byte[0], message);
+    }
+
     /**
      * Logs a warning that the backup is incomplete, and stores it in the backup. Every restore of the path repeats it.
      *
@@ -417,10 +426,14 @@ public final class JobMonitor {
         bytesStored.add(sealedBytes);
     }
 
-    /** Forgets all omissions, before a backup reads its sources again. */
+    /** Forgets the omissions of the last pass, before a backup reads its sources. */
     public void forgetLeftOut() {
         skippedCount.reset();
         omissions.clear();
+        for (String message : lastingOmissions) {
+            skippedCount.increment();
+            omissions.add(new byte[0], abbreviate(message));
+        }
     }
 
     /** Resets {@link #warnings} to its value before a pass that is to be repeated. */

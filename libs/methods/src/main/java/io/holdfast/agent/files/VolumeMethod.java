@@ -208,20 +208,17 @@ public final class VolumeMethod implements Method {
 
         @Override
         public Outcome.Builder run(JobStorage storage, JobMonitor monitor) throws IOException {
-            boolean isTorn = Objects.requireNonNull(volume).skipsJournal();
-            if (isTorn) {
-                monitor.warning(
-                        new byte[0],
+            if (Objects.requireNonNull(volume).skipsJournal()) {
+                monitor.leaveOutOfEveryPass(
                         "another machine has this volume mounted, or did not unmount it, so its files may be outdated or damaged. Back up a clone, without the option noload");
             }
             Objects.requireNonNull(lease).mount(false);
             Identifier input = atMountPoint(backup.input(), volume, files.sourceParameters());
-            Outcome.Builder outcome = files.source(new Backup(
+            return files.source(new Backup(
                             input, backup.piece(), backup.keys(), backup.incremental(), backup.epoch(), backup.order()))
                     .run(storage, monitor)
                     .clearMounted() // these paths are below the agent's mount point, not the source
                     .clearHalfRestored();
-            return outcome.setLeftOut(outcome.getLeftOut() + (isTorn ? 1 : 0));
         }
 
         @Override
