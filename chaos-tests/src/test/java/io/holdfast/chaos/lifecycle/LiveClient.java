@@ -176,7 +176,8 @@ final class LiveClient {
         commands.must("client", "enrol", name, "--folder", cluster.passphrase());
         enrolledAs = name;
         startAgent(Site.LOCAL);
-        commands.eventually("client", "confirm", name); // its disks have stayed
+        // Its disks have stayed. A backup that the model does not know would displace one that it expects.
+        commands.eventually("client", "confirm", name, "--no-backup");
     }
 
     private void uninstall() throws Exception {
