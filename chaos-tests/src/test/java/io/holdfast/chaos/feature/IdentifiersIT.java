@@ -139,17 +139,17 @@ class IdentifiersIT {
                 .contains("another machine has this volume mounted");
         PieceView torn = piece(newest().piece());
         assertThat(torn.optional()).containsEntry("leftOut", "1");
-        assertThat(cluster.says(
-                        6,
-                        "extract",
-                        torn.piece().toString(),
-                        "--target",
-                        dir + "/torn",
-                        "--passphrase-file",
-                        cluster.passphrase.toString(),
-                        "--store",
-                        cluster.folder + "/cluster/nodes/l1/data/store"))
-                .contains("another machine has this volume mounted");
+        var bare = cluster.holdfast.execute(
+                "extract",
+                torn.piece().toString(),
+                "--target",
+                dir + "/torn",
+                "--passphrase-file",
+                cluster.passphrase.toString(),
+                "--store",
+                cluster.folder + "/cluster/nodes/l1/data/store");
+        assertThat(bare.exit()).isEqualTo(6);
+        assertThat(bare.err()).contains("another machine has this volume mounted");
     }
 
     @Test
