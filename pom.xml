@@ -105,6 +105,7 @@
     <compiler.checks>-Werror</compiler.checks>
     <compiler.testChecks>-Werror</compiler.testChecks>
     <format.phase>none</format.phase>
+    <dependencies.phase>none</dependencies.phase>
     <surefire.extraArgs/>
     <!-- JUnit's timeouts only interrupt. A JVM of tests that runs for this long is killed, with a thread dump; 0 for never. -->
     <fork.seconds>600</fork.seconds>
@@ -512,8 +513,9 @@
         <artifactId>maven-dependency-plugin</artifactId>
         <executions>
           <execution>
-            <!-- Fails 'verify' when a module uses a library that its POM does not declare. -->
+            <!-- Fails 'verify -Plint' when a module uses a library that its POM does not declare. -->
             <id>declared</id>
+            <phase>${dependencies.phase}</phase>
             <goals><goal>analyze-only</goal></goals>
             <configuration>
               <failOnWarning>true</failOnWarning>
@@ -531,23 +533,26 @@
 
   <profiles>
     <profile>
-      <id>all</id>
-      <properties>
-        <excludedGroups>packaged</excludedGroups>
-        <skipITs>false</skipITs>
-        <fork.seconds>5400</fork.seconds>
-      </properties>
-    </profile>
-    <profile>
-      <!-- The format, Error Prone and NullAway, which take longer than the compiler itself. CI builds with them. -->
+      <!-- The format, Error Prone, NullAway, declared dependencies, and the slow tests with the tag 'gate'. CI builds with them. -->
       <id>lint</id>
       <properties>
         <format.phase>validate</format.phase>
+        <dependencies.phase>verify</dependencies.phase>
+        <excludedGroups>slow &amp; !gate</excludedGroups>
         <!-- Off: matters of taste (Javadoc summaries, parentheses, annotations for API evolution). Every other check fails the build when it warns. -->
         <errorprone.options>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/target/generated.* -Xep:MissingSummary:OFF -Xep:OperatorPrecedence:OFF -Xep:StringSplitter:OFF -Xep:DoNotCallSuggester:OFF -Xep:InlineMeSuggester:OFF -XepOpt:NullAway:OnlyNullMarked=true</errorprone.options>
         <compiler.checks>${errorprone.options} -Xep:NullAway:ERROR -XepOpt:NullAway:JSpecifyMode=true</compiler.checks>
         <!-- Tests name loopback addresses, keep sample bytes in records, and assert identity. -->
         <compiler.testChecks>${errorprone.options} -XepCompilingTestOnlyCode -Xep:NullAway:OFF -Xep:AddressSelection:OFF -Xep:ArrayRecordComponent:OFF -Xep:ReferenceEquality:OFF</compiler.testChecks>
+      </properties>
+    </profile>
+    <profile>
+      <!-- Last, so that its excludedGroups wins when both are active. -->
+      <id>all</id>
+      <properties>
+        <excludedGroups>packaged</excludedGroups>
+        <skipITs>false</skipITs>
+        <fork.seconds>5400</fork.seconds>
       </properties>
     </profile>
   </profiles>

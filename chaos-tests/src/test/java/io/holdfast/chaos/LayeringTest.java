@@ -31,11 +31,14 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which modules, packages and libraries may depend on which. Maven itself refuses cycles between modules. */
+@Tag("slow")
+@Tag("gate")
 class LayeringTest {
     /** The packages of the server, in order: each uses only those before it. */
     private static final List<String> SERVER_PACKAGES = List.of(

@@ -8,10 +8,13 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The verdicts of {@code ops/nightly}, in a checkout whose two checks run what {@code $a} and {@code $b} say. */
+@Tag("slow")
+@Tag("gate")
 class NightlyTest {
     @TempDir
     Path checkout;

@@ -11,11 +11,14 @@ import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Tag("slow")
+@Tag("gate")
 class ChaosCommandTest {
     private static final List<FaultChoice> CLOCK_AND_KILL =
             List.of(FaultChoice.parse("clock"), FaultChoice.parse("kill:leader"));

@@ -7,10 +7,13 @@ import java.io.StringWriter;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
+@Tag("slow")
+@Tag("gate")
 class SequencesTest {
     private static List<Step> draw(long seed) {
         return Sequences.draw(seed, 40, Operations.ALL);

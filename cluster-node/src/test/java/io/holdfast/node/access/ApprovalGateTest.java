@@ -31,11 +31,14 @@ import java.util.Optional;
 import java.util.UUID;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("slow")
+@Tag("gate")
 class ApprovalGateTest {
     private static final Requests.Expire EXPIRE = new Requests.Expire(List.of(FakeNodeApi.PIECE), "ada", "old", null);
     private static final ApprovalApi.Join JOIN = new ApprovalApi.Join(null);

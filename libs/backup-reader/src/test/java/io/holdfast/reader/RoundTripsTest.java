@@ -27,9 +27,12 @@ import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Counts the calls to a storage of the operations that walk a backup. A tree is given as its files' contents by path. */
+@Tag("slow")
+@Tag("gate")
 class RoundTripsTest {
     private static final String MOUNTED = "/db1/1970-01-01T00:00:01Z/srv";
 

@@ -26,10 +26,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Real members in a grid that the test plays: who is let in, who begins tasks, and what happens without it. */
+@Tag("slow")
+@Tag("gate")
 class PoolGridMembershipTest {
     @TempDir
     Path folder;

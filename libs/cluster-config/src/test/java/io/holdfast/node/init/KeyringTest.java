@@ -28,10 +28,13 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The writes of a first change of passphrase in a cluster with two dedup domains, and the copies that follow them. */
+@Tag("slow")
+@Tag("gate")
 class KeyringTest {
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final UUID CLUSTER = UUID.randomUUID();

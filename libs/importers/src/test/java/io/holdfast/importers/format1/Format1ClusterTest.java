@@ -28,9 +28,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.commons.compress.archivers.tar.TarArchiveInputStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
+@Tag("slow")
+@Tag("gate")
 class Format1ClusterTest {
     private static final Path SAMPLES = Path.of(System.getProperty("holdfast.sources"), "ops/frozen/samples");
     private static final String LINEAGE = "data/raft/lineages/109709bc-9ac3-5fdc-910c-55bd376fc896";

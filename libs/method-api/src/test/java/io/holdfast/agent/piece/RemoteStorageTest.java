@@ -13,8 +13,11 @@ import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
+@Tag("gate")
 class RemoteStorageTest {
     private final BlockingQueue<Thread> keptAliveBy = new LinkedBlockingQueue<>();
 

@@ -22,10 +22,13 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Files of many chunks, which are made tiny here. */
+@Tag("slow")
+@Tag("gate")
 class LargeFilesTest {
     @TempDir
     Path dir;

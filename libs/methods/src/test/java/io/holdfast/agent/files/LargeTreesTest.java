@@ -26,10 +26,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** What keeps memory and round trips from growing with a tree; its bounds are made small here. */
+@Tag("slow")
+@Tag("gate")
 class LargeTreesTest {
     private static final int FILES = 600;
 

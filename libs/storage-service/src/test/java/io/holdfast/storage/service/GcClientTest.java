@@ -28,8 +28,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
+@Tag("gate")
 class GcClientTest {
     private static final UUID CLUSTER = UUID.randomUUID();
     private static final CertificateAuthority AUTHORITY = CertificateAuthority.createRoot(

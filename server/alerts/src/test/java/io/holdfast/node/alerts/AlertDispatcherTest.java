@@ -44,6 +44,7 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.subethamail.smtp.DropConnectionException;
@@ -54,6 +55,8 @@ import org.subethamail.smtp.server.SMTPServer;
 import org.subethamail.smtp.server.Session;
 
 /** Who is told what and when, with the real record and a clock that is turned by hand. */
+@Tag("slow")
+@Tag("gate")
 class AlertDispatcherTest {
     private static final String SPAM = "XJS*C4JDBQADN1";
     private static final Need DISK = need("disk", "node d1");

@@ -47,6 +47,7 @@ import javax.net.ssl.KeyManagerFactory;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -61,6 +62,8 @@ import org.subethamail.smtp.helper.SimpleMessageListener;
 import org.subethamail.smtp.server.SMTPServer;
 
 /** Letters to real servers on loopback. */
+@Tag("slow")
+@Tag("gate")
 class MultiChannelAlertTransportTest {
     private static final String HOST = "127.0.0.1";
     private static final String SECRET = "s3cret-w0rd";

@@ -23,6 +23,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -30,6 +31,8 @@ import org.junit.jupiter.params.provider.MethodSource;
  * Clients die and return, sites take over, leaders change, and administrators add stand-ins, around the hour of the nightly backup.
  * The real probes' decisions, cluster state, address resolution and scheduler run on a simulated clock.
  */
+@Tag("slow")
+@Tag("gate")
 class SurvivorSimulation {
     private static final Instant NIGHTLY = Instant.parse("2023-11-15T02:30:00Z");
     private static final int CLIENTS = 6;
