@@ -318,7 +318,11 @@ class PostgresIT extends DatabaseServers {
         assertThat(client.sh(PG + "postgres -D deb2 -C port")).isEqualTo("15432");
         try (var copy = PgTestServer.start(client, PgTestServer.DEBIAN, "deb2")) {
             copy.configure("port = 15432");
-            client.backup("pgbase://deb2").complete();
+            Backup withOwnFile = client.backup("pgbase://deb2").complete();
+            assertThat(complete(client.restore(withOwnFile, "pgbase://" + client.dir + "/deb3"))
+                            .getMessage())
+                    .as("a postgresql.conf in the folder may have production's port")
+                    .contains("/deb3 -o '-p 15432'");
         }
     }
 

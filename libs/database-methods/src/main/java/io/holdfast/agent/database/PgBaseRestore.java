@@ -442,7 +442,9 @@ final class PgBaseRestore {
                 + ". As its owner, start it with: "
                 + PgProgramLocator.best(folder.server(), "pg_ctl", version).executable()
                 + " start -D "
-                + folder.path();
+                + folder.path()
+                // The folder's own configuration may name production's port.
+                + (role == PgRestoredConfig.Role.COPY ? " -o '-p " + PgRestoredConfig.SPARE_PORT + "'" : "");
     }
 
     private void extractLogs(long endLsn) throws IOException {

@@ -16,8 +16,8 @@ final class PgRestoredConfig {
     /** Where the files of {@link PgExternalConfigFiles} go. No server reads them there: they name the original's data folder, port and archive. */
     private static final String ORIGINAL_CONFIG_FOLDER = "original-config";
 
-    /** The port in the generated configuration of a copy in a new folder. Not the default, where clients expect the original server. */
-    private static final String SPARE_PORT = "15432";
+    /** The port of a copy in a new folder. Not the default, where clients expect the original server. */
+    static final String SPARE_PORT = "15432";
 
     /** The setting that names the restore. A later base backup reports it, which shows that the server has the restored data. */
     private static final String RESTORED_BY_SETTING = "holdfast.restored_by";
