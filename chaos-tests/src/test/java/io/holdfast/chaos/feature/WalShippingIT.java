@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.drill.process.CliDriver;
 import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.PreflightView;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import java.io.IOException;
@@ -284,7 +285,14 @@ class WalShippingIT {
         String rows = sql(home, promised);
 
         Instant lost = Instant.now();
-        cluster.loseLocalSiteAndFailOver();
+        cluster.processes.kill(List.of("l1", "agent-crit-local"));
+        assertThat(cluster.says(0, "client", "show", "crit"))
+                .as("DR has not followed the open job, which is no sign that it had stopped")
+                .contains("Only the leader knows of newer WAL")
+                .doesNotContain("Stopped");
+        cluster.await(cluster.holdfast::preflight, p -> p.verdict() == PreflightView.Verdict.ALLOWED);
+        assertThat(cluster.says(0, "failover", "--dry-run")).contains("holdfast client show crit");
+        cluster.holdfast.failover();
 
         assertThat(restored("latest", "?trusted", promised)).isEqualTo(rows);
         String last = sql(

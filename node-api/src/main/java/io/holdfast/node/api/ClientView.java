@@ -70,7 +70,7 @@ public record ClientView(
      * @param storedSeconds the age of the newest moment that can be restored at the active site; absent: there is none
      * @param protectedSeconds the same at the other site; absent: none is known there
      * @param problem why no WAL is shipped now; absent while it is
-     * @param listing whether WAL of an interrupted job has yet to be listed as a backup; absent: not known
+     * @param listing whether WAL of an interrupted job has yet to be listed as a backup; absent unless the leader answers
      */
     public record Wal(
             String source,
@@ -92,6 +92,13 @@ public record ClientView(
 
         /** Describes the lag and any problem in a sentence. */
         public String words() {
+            return lagWords()
+                    + (listing == null && problem == null
+                            ? ". Only the leader knows of newer WAL, which a failover also finds"
+                            : "");
+        }
+
+        private String lagWords() {
             if (storedSeconds == null) {
                 return "none is stored" + (problem == null ? " yet" : ": " + problem);
             }

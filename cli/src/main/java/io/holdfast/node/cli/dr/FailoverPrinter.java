@@ -125,7 +125,8 @@ final class FailoverPrinter {
                         point.asOf() == null
                                 ? "no backup is known; see: holdfast backups"
                                 : point.shipsWal()
-                                        ? "the end of its WAL; see: holdfast client show NAME"
+                                        ? "the last WAL that has arrived; see: holdfast client show "
+                                                + point.clientName()
                                         : CliFormat.time(point.asOf())));
         return table.toStringOr("")
                 + (sources.size() > MAX_SOURCES_SHOWN

@@ -356,10 +356,13 @@ public final class WalShipping {
                 : all.forMachine(addressedMachine(queries, client), client.view());
         Optional<WalProgress> live = rules.openJob().map(job -> progressByJob.get(job.id()));
         Double stored = lagSeconds(live, WalProgress::storedUntil, all.coveredUntil(false));
+        // Only the leader follows an open job. Elsewhere, the failure of the job before would pass for the present
+        // state.
+        boolean isUnobserved = !isLeader.getAsBoolean() && rules.openJob().isPresent();
         Optional<String> problem = queries.noBackupReason(client, queries.activeSite())
-                .or(() -> live.isEmpty() ? blockingReason(queries, client, rules) : Optional.empty())
+                .or(() -> live.isEmpty() && !isUnobserved ? blockingReason(queries, client, rules) : Optional.empty())
                 .or(() -> Optional.of("no job has stored any for minutes")
-                        .filter(_ -> stored != null && stored > MAX_LAG.toSeconds()));
+                        .filter(_ -> !isUnobserved && stored != null && stored > MAX_LAG.toSeconds()));
         return new ClientView.Wal(
                 WalSource.baseOf(source),
                 stored,
