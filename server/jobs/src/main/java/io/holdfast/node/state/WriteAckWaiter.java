@@ -271,7 +271,8 @@ public final class WriteAckWaiter {
                 repl.mode() == ReplicationStatus.Mode.SYNC || repl.sinceMicros() == 0 ? nowMicros : repl.sinceMicros();
         long bytes = 0;
         for (JobRecord job : state.unprotectedPieces()) {
-            since = Math.min(since, job.endedMicros());
+            // A recovered backup has the time of its data, which may be long before it became unprotected.
+            since = job.recovered() ? since : Math.min(since, job.endedMicros());
             bytes += job.totals().bytesStored();
         }
         long there = Math.max(protectedIndex, repl.lastProtectedIndex());

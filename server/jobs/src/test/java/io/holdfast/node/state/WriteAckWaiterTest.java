@@ -16,6 +16,8 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.ReplicationStatus;
 import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Site;
 import java.time.Duration;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -257,5 +259,19 @@ class WriteAckWaiterTest {
         assertThat(risk.bytes()).isEqualTo(job.totals().bytesStored()).isPositive();
         assertThat(WriteAckWaiter.atRisk(cluster.state(), 10, 11, now).changes())
                 .isEqualTo(1);
+    }
+
+    @Test
+    void aRecoveredBackupDoesNotDateTheRiskBack() {
+        TestCluster lost = TestCluster.create();
+        TestCluster active = lost.failover(new Epoch(2, Site.DR));
+        JobRecord old = lost.complete(lost.backup(TestCluster.CRIT, 1));
+        long since = old.endedMicros() + 600 * TestCluster.SECOND;
+        active.apply(new StateCommand.ReplStateChange(new ReplicationStatus(ReplicationStatus.Mode.ASYNC, since, 4)));
+        active.apply(new StateCommand.PieceRecovered(old, TestCluster.LOCAL_LINEAGE));
+
+        assertThat(active.state().unprotectedPieces()).hasSize(1);
+        assertThat(WriteAckWaiter.atRisk(active.state(), -1, 11, since + 1).since())
+                .isEqualTo(Moment.of(since));
     }
 }
