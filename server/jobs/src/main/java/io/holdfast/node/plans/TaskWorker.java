@@ -4,7 +4,6 @@ import io.grpc.StatusRuntimeException;
 import io.holdfast.agent.proto.v1.ActionOrder;
 import io.holdfast.agent.proto.v1.ActionReply;
 import io.holdfast.agent.proto.v1.Outcome;
-import io.holdfast.common.LogSanitizer;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.api.BrowseApi;
@@ -59,8 +58,6 @@ final class TaskWorker {
     private static final Logger LOG = LoggerFactory.getLogger(TaskWorker.class);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
     private static final Duration RETRY_DELAY = Duration.ofMillis(500);
-
-    private static final int MAX_MESSAGE_CHARS = 400;
 
     private final PlanContext context;
     private final PlanRun run;
@@ -134,7 +131,7 @@ final class TaskWorker {
                 progress.started(),
                 ended,
                 job().map(JobRecord::id).orElse(null),
-                LogSanitizer.of(message, MAX_MESSAGE_CHARS));
+                TaskResult.shorten(message, job().map(JobRecord::id)));
     }
 
     private TaskResult performWithRetries() throws InterruptedException {
