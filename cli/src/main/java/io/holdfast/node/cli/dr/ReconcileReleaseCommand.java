@@ -45,7 +45,8 @@ final class ReconcileReleaseCommand extends ApiCommand {
             return ExitCode.DONE;
         }
         String backups = Counts.of(late.size(), "late backup") + " of client " + client;
-        confirmation.require(cluster, "What only the " + backups + " have can then expire.", output);
+        confirmation.require(
+                cluster, "The " + backups + " can then expire, with the data that production lacks.", output);
         List<Saved<HoldView>> done = new ArrayList<>();
         for (ReconcileView.Late backup : late) {
             var request = new Requests.Release(
