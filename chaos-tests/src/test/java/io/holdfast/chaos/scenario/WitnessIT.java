@@ -12,6 +12,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
 import org.junit.jupiter.api.Order;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
@@ -43,6 +44,7 @@ class WitnessIT {
 
     @Test
     @Order(1)
+    @Tag("gate")
     void workGoesOnWithoutTheWitness() throws Exception {
         String epoch = fixture.holdfast.status().epoch();
         fixture.backend.kill(fixture.profile.witness());
@@ -67,6 +69,7 @@ class WitnessIT {
 
     @Test
     @Order(2)
+    @Tag("gate")
     void localIsCutOffFromBoth() throws Exception {
         String before = fixture.holdfast.status().epoch();
         UUID known = fixture.protect(fixture.backUp());
