@@ -17,6 +17,10 @@ public enum EndReason {
     TARGET_IN_USE,
     /** A restore has written nothing, because what it would replace has no undo copy yet. */
     UNSAVED,
+    /** A restore was refused only because a server runs in its target folder: every other check has passed. */
+    SERVER_RUNS,
+    /** A restore was refused because the server that would load the dump does not answer. What only it can tell is unchecked. */
+    SERVER_DOWN,
 
     /** Any other reason; the message says which. */
     OTHER;
@@ -32,6 +36,11 @@ public enum EndReason {
                 .filter(reason -> reason.word().equals(word))
                 .findFirst()
                 .orElse(OTHER);
+    }
+
+    /** Whether the request or its target is at fault, and not the backup. */
+    public boolean isRefusal() {
+        return this == REFUSED || this == SERVER_RUNS || this == SERVER_DOWN;
     }
 
     /** Whether the cause could be a client that slept, shut down or lost its network. */

@@ -24,7 +24,6 @@ import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.common.ErrorText;
 import io.holdfast.common.LogSanitizer;
-import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Identifier;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.FileDescriptor;
@@ -159,7 +158,9 @@ public final class ChildMain {
         return switch (thrown) {
             case PieceListingJob.NotFound _ -> failure.setKind(Failure.Kind.NO_SUCH_PATH);
             case StoreException.Corrupt _ -> failure.setKind(Failure.Kind.CORRUPT);
-            case JobFailed failed when failed.reason() == EndReason.REFUSED -> failure.setKind(Failure.Kind.REFUSED);
+            case JobFailed failed
+            when failed.reason().isRefusal() ->
+                failure.setKind(Failure.Kind.REFUSED).setReason(failed.reason().word());
             case IOException _ -> failure;
             case Throwable _
             when monitor.isCancelled() -> failure.setMessage("The job's process was stopped; run the job again");

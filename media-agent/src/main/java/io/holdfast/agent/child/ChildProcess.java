@@ -11,6 +11,7 @@ import io.holdfast.agent.proto.v1.ListEntry;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.Progress;
 import io.holdfast.chunk.StoreException;
+import io.holdfast.standard.EndReason;
 import java.io.EOFException;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -128,7 +129,11 @@ final class ChildProcess implements AutoCloseable {
         return relay.findFailure(message).orElseGet(() -> switch (failure.getKind()) {
             case NO_SUCH_PATH -> new PieceListingJob.NotFound(task.getListing().getPath());
             case CORRUPT -> new StoreException.Corrupt(message);
-            case REFUSED -> JobFailed.refusal(message);
+            case REFUSED -> {
+                // The child is not trusted to name a reason that nodes act on in other ways.
+                EndReason reason = EndReason.ofWord(failure.getReason());
+                yield new JobFailed(reason.isRefusal() ? reason : EndReason.REFUSED, message);
+            }
             case FAILED, UNRECOGNIZED -> new JobFailed(message);
         });
     }

@@ -12,7 +12,6 @@ import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
-import io.holdfast.standard.EndReason;
 import io.holdfast.standard.ScheduleResource;
 import io.holdfast.standard.Uuid7;
 import java.time.Instant;
@@ -34,8 +33,8 @@ final class HistoryRunExtractor {
      */
     static Optional<Outcome> outcome(JobRecord job) {
         if (!job.isLiveBackup()) {
-            boolean ended =
-                    job.state().isComplete() || (job.state() == JobState.FAILED && job.reason() != EndReason.REFUSED);
+            boolean ended = job.state().isComplete()
+                    || (job.state() == JobState.FAILED && !job.reason().isRefusal());
             return job.isRestore() && ended && !JobPlanner.isPreparation(job.job())
                     ? Optional.of(job.state().isComplete() ? Outcome.RESTORED : Outcome.RESTORE_FAILED)
                     : Optional.empty();
