@@ -16,10 +16,12 @@
     <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>health</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>jobs</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>mode-switch</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>node-api</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>replication</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>standard</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>transport</artifactId></dependency>
+    <dependency><groupId>com.fasterxml.jackson.core</groupId><artifactId>jackson-core</artifactId></dependency>
     <dependency><groupId>com.google.guava</groupId><artifactId>guava</artifactId></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>web-kit</artifactId><scope>test</scope></dependency>

@@ -47,7 +47,7 @@
       @if(rows.nextOffset() < rows.total())<a class="btn" href="${model.linkTo("/report")}&amp;from=${rows.nextOffset()}#clients">More clients</a>@endif</div>@endif
   </section>
   <section class="block" aria-labelledby="h-tests"><header><h2 id="h-tests">Restore tests</h2></header>
-    <dl class="kv"><dt>By data owners</dt><dd>${AdminReportText.ownersTests(report)}</dd>
+    <dl class="kv"><dt>Clients</dt><dd>${AdminReportText.restoreTests(report)}</dd>
       @if(cluster != null)<dt>Rehearsals</dt><dd>@if(cluster.rehearsals().isEmpty())none yet@endif
         @for(var rehearsal : cluster.rehearsals())<div><a class="${rehearsal.verdict() == RehearsalView.Verdict.FAILED ? "bad" : null}" href="/dr/rehearsals/${rehearsal.id().toString()}">${AdminReportText.rehearsal(rehearsal)}</a></div>@endfor</dd>@endif</dl>
   </section>

@@ -1,14 +1,19 @@
 package io.holdfast.catalog;
 
+import io.holdfast.catalog.proto.v1.AddHistoryRequest;
 import io.holdfast.catalog.proto.v1.ClientPieces;
+import io.holdfast.catalog.proto.v1.HistoryEvent;
 import io.holdfast.catalog.proto.v1.HistoryRun;
 import io.holdfast.catalog.proto.v1.HistorySum;
 import io.holdfast.catalog.proto.v1.ReadHistoryReply;
 import io.holdfast.catalog.proto.v1.ReadHistoryRequest;
 import io.holdfast.catalog.proto.v1.StoreFill;
 import io.holdfast.transport.wire.RemoteException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
 
 /**
  * The backup history in one catalog database, as defined in catalog.proto. Calls block and may be retried. Days are UTC days since
@@ -21,15 +26,42 @@ public interface BackupHistoryStore {
         return Math.floorDiv(epochMicros, DAY_MICROS);
     }
 
-    /** Durably records up to {@link CatalogDatabase#MAX_BATCH} runs, and as many fill levels. Idempotent. */
-    void addHistory(List<HistoryRun> runs, List<StoreFill> fills) throws RemoteException;
+    /** Durably records up to {@link CatalogDatabase#MAX_BATCH} runs, and as many fill levels and events. Idempotent. */
+    void addHistory(AddHistoryRequest.Builder news) throws RemoteException;
+
+    /** Returns a piece, even if it has a tombstone. */
+    Optional<CatalogPiece> get(UUID piece) throws RemoteException;
 
     /** Runs one history query; the methods below build them. */
     ReadHistoryReply readHistory(ReadHistoryRequest.Builder query) throws RemoteException;
 
-    /** Returns the database's id, without reading any table. */
-    default String incarnation() throws RemoteException {
-        return readHistory(queryForDay(0)).getDatabase();
+    /**
+     * A database as far as its history goes.
+     *
+     * @param keepsEvents false until it is upgraded from release 0.4, which ignores them
+     */
+    record Incarnation(String id, boolean keepsEvents) {}
+
+    /** Reads no table. */
+    default Incarnation incarnation() throws RemoteException {
+        ReadHistoryReply reply = readHistory(queryForDay(0));
+        return new Incarnation(reply.getDatabase(), reply.getKeepsEvents());
+    }
+
+    /** Returns a checksum of the events of each day that has any. */
+    default Map<Long, Long> eventDigestsByDay() throws RemoteException {
+        return readHistory(queryForDay(0).setEventDigests(true)).getDigestsMap();
+    }
+
+    /** Returns the events of some days, both inclusive, by day. */
+    default List<HistoryEvent> events(long firstDay, long lastDay) throws RemoteException {
+        List<HistoryEvent> all = new ArrayList<>();
+        HistoryEvent.Builder after = HistoryEvent.newBuilder().setDay(firstDay);
+        while (all.addAll(
+                readHistory(queryForDay(lastDay).setEventsAfter(after)).getEventsList())) {
+            after.setDay(all.getLast().getDay()).setId(all.getLast().getId());
+        }
+        return all;
     }
 
     /** Returns a checksum of the runs of each day that has any. */

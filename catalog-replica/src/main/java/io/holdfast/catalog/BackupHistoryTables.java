@@ -3,6 +3,7 @@ package io.holdfast.catalog;
 import io.holdfast.catalog.proto.v1.AddHistoryReply;
 import io.holdfast.catalog.proto.v1.AddHistoryRequest;
 import io.holdfast.catalog.proto.v1.ClientPieces;
+import io.holdfast.catalog.proto.v1.HistoryEvent;
 import io.holdfast.catalog.proto.v1.HistoryRun;
 import io.holdfast.catalog.proto.v1.HistorySum;
 import io.holdfast.catalog.proto.v1.ReadHistoryReply;
@@ -27,6 +28,12 @@ import java.util.stream.Stream;
 final class BackupHistoryTables {
     /** Caps the values of one run, because agents report them and sums must not overflow. */
     private static final long MAX_RUN_VALUE = 1L << 47;
+
+    /** Ten years of 190 plans that are tested weekly. A bound by age would let one wrong clock delete all. */
+    private static final int MAX_EVENTS = 100_000;
+
+    /** A page of events ends with the one that exceeds this. */
+    private static final int EVENT_PAGE_CHARS = 200_000;
 
     private static final String SUM_COLUMNS =
             "SUM(outcome BETWEEN 3 AND 6), SUM(outcome IN (5, 6)), SUM(outcome IN (3, 5)), SUM(outcome = 2),"
@@ -60,10 +67,14 @@ final class BackupHistoryTables {
                                 && isUuid(run.getJob())
                                 && run.getOutcome() != HistoryRun.Outcome.UNRECOGNIZED)
                 && request.getFillsList().stream()
-                        .allMatch(fill -> fill.getStore().length() <= 300);
+                        .allMatch(fill -> fill.getStore().length() <= 300)
+                && request.getEventsCount() <= CatalogDatabase.MAX_BATCH
+                && request.getEventsList().stream()
+                        .allMatch(event ->
+                                isUuid(event.getId()) && event.getKind().length() <= 16);
         if (!fits) {
             throw new CatalogException.Refused(
-                    "History with too many entries, or with a wrong id, outcome or store",
+                    "History with too many entries, or with a wrong id, outcome, store or kind",
                     "Send it as catalog.proto says");
         }
     }
@@ -72,7 +83,7 @@ final class BackupHistoryTables {
         return Uuids.parse(text).filter(id -> id.toString().equals(text)).isPresent();
     }
 
-    /** Stores new or updated runs and fill levels, and recomputes the totals of the affected days. */
+    /** Stores new or updated runs, fill levels and events, and recomputes the totals of the affected days. */
     AddHistoryReply add(AddHistoryRequest request) {
         Set<List<Object>> changed = new HashSet<>();
         long seq =
@@ -93,7 +104,7 @@ final class BackupHistoryTables {
                         run.getMicros(),
                         run.getOutcomeValue(),
                         Math.clamp(run.getStoredBytes(), 0L, MAX_RUN_VALUE),
-                        digest(run),
+                        digest(run.getJob() + run.getOutcomeValue()),
                         Math.clamp(run.getMillis(), 0L, MAX_RUN_VALUE),
                         Math.clamp(run.getBytes(), 0L, MAX_RUN_VALUE),
                         ++seq);
@@ -123,12 +134,65 @@ final class BackupHistoryTables {
                         fill.getUsedBytes());
             }
         }
+        request.getEventsList().forEach(this::addEvent);
         return AddHistoryReply.getDefaultInstance();
     }
 
-    private static long digest(HistoryRun run) {
-        return Integer.toUnsignedLong(ByteBuffer.wrap(CatalogCodec.hash(run.getJob() + run.getOutcomeValue()))
-                .getInt());
+    private void addEvent(HistoryEvent event) {
+        if (exists("history_event WHERE event_id = ? AND revision >= ?", event.getId(), event.getRevision())) {
+            return;
+        }
+        update(
+                "REPLACE INTO history_event VALUES (?, ?, ?, ?, ?, ?)",
+                event.getId(),
+                event.getDay(),
+                event.getKind(),
+                event.getRevision(),
+                digest(event.getId() + event.getRevision()),
+                event.getBody());
+        query(
+                        "SELECT epoch_day FROM history_event ORDER BY epoch_day DESC LIMIT 1 OFFSET " + MAX_EVENTS,
+                        row -> row.getLong(1))
+                .forEach(day -> update("DELETE FROM history_event WHERE epoch_day < ?", day));
+    }
+
+    /** Finds the page's ids first, so that no body is read in vain. */
+    private List<HistoryEvent> events(HistoryEvent after, long lastDay) {
+        List<HistoryEvent> page = new ArrayList<>();
+        long chars = 0;
+        for (String id : query(
+                "SELECT event_id FROM history_event WHERE epoch_day BETWEEN ? AND ?"
+                        + " AND (epoch_day > ? OR event_id > ?) ORDER BY epoch_day, event_id LIMIT "
+                        + CatalogDatabase.MAX_BATCH,
+                row -> row.getString(1),
+                after.getDay(),
+                lastDay,
+                after.getDay(),
+                after.getId())) {
+            for (HistoryEvent event :
+                    query("SELECT * FROM history_event WHERE event_id = ?", BackupHistoryTables::readEvent, id)) {
+                page.add(event);
+                chars += event.getBody().length();
+            }
+            if (chars > EVENT_PAGE_CHARS) {
+                break;
+            }
+        }
+        return page;
+    }
+
+    private static HistoryEvent readEvent(ResultSet row) throws SQLException {
+        return HistoryEvent.newBuilder()
+                .setId(row.getString(1))
+                .setDay(row.getLong(2))
+                .setKind(row.getString(3))
+                .setRevision(row.getLong(4))
+                .setBody(row.getString(6))
+                .build();
+    }
+
+    private static long digest(String text) {
+        return Integer.toUnsignedLong(ByteBuffer.wrap(CatalogCodec.hash(text)).getInt());
     }
 
     /** Answers every query except piece counts, which {@link PieceCountCache} serves. */
@@ -152,6 +216,10 @@ final class BackupHistoryTables {
             case RUNS_AFTER_SEQ -> reply.addAllRuns(runsAfter(request.getRunsAfterSeq(), request.getOnlyList()));
             case RUNS_AFTER -> reply.addAllRuns(runs(day, request.getRunsAfter()));
             case FILLS -> reply.addAllFills(fills(day));
+            case EVENT_DIGESTS ->
+                reply.putAllDigests(queryLongsByKey(
+                        "SELECT epoch_day, SUM(digest) FROM history_event GROUP BY epoch_day", row -> row.getLong(1)));
+            case EVENTS_AFTER -> reply.addAllEvents(events(request.getEventsAfter(), day));
         };
     }
 

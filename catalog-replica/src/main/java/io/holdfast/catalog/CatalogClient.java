@@ -12,7 +12,6 @@ import io.holdfast.catalog.proto.v1.CopyRequest;
 import io.holdfast.catalog.proto.v1.ForgetRequest;
 import io.holdfast.catalog.proto.v1.GetReply;
 import io.holdfast.catalog.proto.v1.GetRequest;
-import io.holdfast.catalog.proto.v1.HistoryRun;
 import io.holdfast.catalog.proto.v1.ListReply;
 import io.holdfast.catalog.proto.v1.ListRequest;
 import io.holdfast.catalog.proto.v1.ReadHistoryReply;
@@ -23,7 +22,6 @@ import io.holdfast.catalog.proto.v1.RebuildRequest;
 import io.holdfast.catalog.proto.v1.RecordRequest;
 import io.holdfast.catalog.proto.v1.StatusReply;
 import io.holdfast.catalog.proto.v1.StatusRequest;
-import io.holdfast.catalog.proto.v1.StoreFill;
 import io.holdfast.catalog.proto.v1.SweepReply;
 import io.holdfast.catalog.proto.v1.SweepRequest;
 import io.holdfast.standard.Epoch;
@@ -90,6 +88,7 @@ public final class CatalogClient implements BackupHistoryStore {
     }
 
     /** Calls {@link CatalogDatabase#get} remotely. */
+    @Override
     public Optional<CatalogPiece> get(UUID piece) throws RemoteException {
         GetRequest request = GetRequest.newBuilder()
                 .setContext(contexts.get())
@@ -226,12 +225,8 @@ public final class CatalogClient implements BackupHistoryStore {
     }
 
     @Override
-    public void addHistory(List<HistoryRun> runs, List<StoreFill> fills) throws RemoteException {
-        AddHistoryRequest request = AddHistoryRequest.newBuilder()
-                .setContext(contexts.get())
-                .addAllRuns(runs)
-                .addAllFills(fills)
-                .build();
+    public void addHistory(AddHistoryRequest.Builder news) throws RemoteException {
+        AddHistoryRequest request = news.setContext(contexts.get()).build();
         var _ = call(() -> stub().addHistory(request));
     }
 

@@ -343,6 +343,7 @@ public final class CatalogDatabase implements AutoCloseable {
         return read(() -> tables.history().read(query))
                 .addAllPieces(query.hasPieces() ? pieceCounts.get(query.getOnlyList()) : List.of())
                 .setDatabase(databaseId.toString())
+                .setKeepsEvents(true)
                 .build();
     }
 

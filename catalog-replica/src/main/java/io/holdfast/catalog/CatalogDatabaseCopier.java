@@ -39,6 +39,7 @@ public final class CatalogDatabaseCopier {
             "history_run",
             "history_day",
             "history_store",
+            "history_event",
             "fence");
 
     private static final int BATCH_SIZE = 1_000;

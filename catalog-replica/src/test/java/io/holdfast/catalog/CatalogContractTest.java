@@ -15,6 +15,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.catalog.proto.v1.AddHistoryRequest;
 import io.holdfast.catalog.proto.v1.ClientPieces;
+import io.holdfast.catalog.proto.v1.HistoryEvent;
 import io.holdfast.catalog.proto.v1.HistoryRun;
 import io.holdfast.catalog.proto.v1.HistorySum;
 import io.holdfast.catalog.proto.v1.ReadHistoryRequest;
@@ -695,6 +696,40 @@ abstract class CatalogContractTest {
                 .isEmpty();
         assertThat(catalog.readHistory(today().setSums(true).build()).getSums(0).getGood())
                 .isOne();
+    }
+
+    @Test
+    void anEventKeepsItsHighestRevisionInAnyOrderAndComesInPages() throws Exception {
+        HistoryEvent small = HistoryEvent.newBuilder()
+                .setId(new UUID(1, 1).toString())
+                .setDay(7)
+                .setKind("recovery")
+                .setBody("{}")
+                .build();
+        HistoryEvent large =
+                small.toBuilder().setRevision(1).setBody("ü".repeat(300_000)).build();
+        HistoryEvent next = small.toBuilder().setId(new UUID(1, 2).toString()).build();
+        List<HistoryEvent> events = List.of(small, large, next);
+        CatalogDatabase other = other(1);
+        catalog.addHistory(
+                FIRST, AddHistoryRequest.newBuilder().addAllEvents(events).build());
+        other.addHistory(
+                FIRST,
+                AddHistoryRequest.newBuilder().addAllEvents(events.reversed()).build());
+
+        var page = ReadHistoryRequest.newBuilder().setDay(7);
+        for (CatalogDatabase one : List.of(catalog, other)) {
+            assertThat(one.readHistory(page.setEventsAfter(HistoryEvent.getDefaultInstance())
+                                    .build())
+                            .getEventsList())
+                    .containsExactly(large);
+            assertThat(one.readHistory(page.setEventsAfter(large).build()).getEventsList())
+                    .containsExactly(next);
+        }
+        ReadHistoryRequest digests = page.setEventDigests(true).build();
+        assertThat(catalog.readHistory(digests).getDigestsMap())
+                .hasSize(1)
+                .isEqualTo(other.readHistory(digests).getDigestsMap());
     }
 
     @Test

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.catalog.proto.v1.AddHistoryRequest;
+import io.holdfast.catalog.proto.v1.HistoryEvent;
 import io.holdfast.catalog.proto.v1.HistoryRun;
 import io.holdfast.catalog.proto.v1.ReadHistoryRequest;
 import io.holdfast.catalog.proto.v1.StoreFill;
@@ -105,6 +106,10 @@ final class MariaDbCatalogTest extends CatalogContractTest {
             catalog.addHistory(
                     SampleRows.SECOND,
                     AddHistoryRequest.newBuilder()
+                            .addEvents(HistoryEvent.newBuilder()
+                                    .setId(SampleRows.CLIENT.toString())
+                                    .setKind("rpo")
+                                    .setBody("{}"))
                             .addRuns(run(1, HistoryRun.Outcome.GOOD))
                             .addFills(StoreFill.newBuilder().setStore("a:1").setMicros(SampleRows.START))
                             .build());

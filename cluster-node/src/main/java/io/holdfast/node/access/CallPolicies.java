@@ -78,6 +78,7 @@ public final class CallPolicies {
                 unaudited(NodeApi::outlook, LOCAL, clusterWide(VIEW)),
                 audited(NodeApi::testAlert, BY_SERVICE, clusterWide(MAINTAIN)).when(Audit.AT_FIRST_NODE),
                 unaudited(NodeApi::storeForecasts, LOCAL, clusterWide(VIEW)),
+                unaudited(NodeApi::recoveries, LOCAL, clusterWide(VIEW)),
                 // A log names every client's files, and people.
                 audited(NodeApi::diagnostics, LOCAL, ADMIN).as("read diagnostics"),
 

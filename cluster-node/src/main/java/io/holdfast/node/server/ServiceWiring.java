@@ -10,6 +10,7 @@ import io.holdfast.node.audit.AuditSpool;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.grouprestore.GroupRestorer;
 import io.holdfast.node.health.MethodHealthChecks;
+import io.holdfast.node.history.EvidenceWriter;
 import io.holdfast.node.history.HistoryWriter;
 import io.holdfast.node.jobs.BackupResumer;
 import io.holdfast.node.jobs.LateBackupHolds;
@@ -206,8 +207,12 @@ final class ServiceWiring {
                 clock);
         Supplier<Runnable> walRounds =
                 () -> jobs.wal.newLeaderTask(core.backoff::recordActivity, jobApi::startScheduled);
-        Supplier<Runnable> history =
-                () -> new HistoryWriter(stateStore::state, core.rpcClients::catalog, status::stores, clock)::runRound;
+        Supplier<Runnable> history = () -> new HistoryWriter(
+                stateStore::state,
+                core.rpcClients::catalog,
+                status::stores,
+                new EvidenceWriter(jobs.wal::status, stateStore::submit),
+                clock)::runRound;
         Runnable indexing = new SearchIndexScheduler(stateStore::state, fileSearch::updateIndex, clock);
         BackupResumer resumer = new BackupResumer(stateStore, jobs.runner, jobService::requireProtectionPossible);
         Runnable successors = () -> {

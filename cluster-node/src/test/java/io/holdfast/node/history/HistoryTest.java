@@ -9,18 +9,22 @@ import io.holdfast.catalog.BackupHistoryStore;
 import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.catalog.CatalogDatabaseConfig;
 import io.holdfast.catalog.CatalogException;
+import io.holdfast.catalog.CatalogPiece;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.catalog.proto.v1.AddHistoryRequest;
-import io.holdfast.catalog.proto.v1.HistoryRun;
 import io.holdfast.catalog.proto.v1.ReadHistoryReply;
 import io.holdfast.catalog.proto.v1.ReadHistoryRequest;
-import io.holdfast.catalog.proto.v1.StoreFill;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.FeedApi;
 import io.holdfast.node.api.HistoryApi;
 import io.holdfast.node.api.HistoryView;
+import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Outcomes;
+import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.api.Recoverability;
+import io.holdfast.node.api.RecoveryEvent;
+import io.holdfast.node.api.RecoveryText;
+import io.holdfast.node.api.RunMode;
 import io.holdfast.node.api.Sizes;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.client.ApiJson;
@@ -29,11 +33,15 @@ import io.holdfast.node.console.dr.StoragePage;
 import io.holdfast.node.init.SealingKey;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.ScheduledJobIds;
+import io.holdfast.node.plans.RunRules;
+import io.holdfast.node.plans.RunStore;
+import io.holdfast.node.plans.TestRuns;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
@@ -84,6 +92,7 @@ class HistoryTest {
     private final class Database implements BackupHistoryStore {
         final CatalogDatabase sql;
         boolean dead;
+        boolean isOld;
         int writes;
 
         Database() throws IOException {
@@ -92,19 +101,22 @@ class HistoryTest {
         }
 
         @Override
-        public void addHistory(List<HistoryRun> runs, List<StoreFill> fills) throws RemoteException {
+        public void addHistory(AddHistoryRequest.Builder news) throws RemoteException {
             writes++;
-            var _ = answer(() -> sql.addHistory(
-                    cluster.state().epoch(),
-                    AddHistoryRequest.newBuilder()
-                            .addAllRuns(runs)
-                            .addAllFills(fills)
-                            .build()));
+            var request = isOld ? news.clone().clearEvents() : news;
+            var _ = answer(() -> sql.addHistory(cluster.state().epoch(), request.build()));
+        }
+
+        @Override
+        public Optional<CatalogPiece> get(UUID piece) throws RemoteException {
+            return answer(() -> sql.get(piece));
         }
 
         @Override
         public ReadHistoryReply readHistory(ReadHistoryRequest.Builder question) throws RemoteException {
-            return answer(() -> sql.readHistory(question.build()));
+            return answer(() -> sql.readHistory(question.build()).toBuilder()
+                    .setKeepsEvents(!isOld)
+                    .build());
         }
 
         private <T> T answer(Callable<T> call) throws RemoteException {
@@ -141,7 +153,12 @@ class HistoryTest {
     }
 
     private HistoryWriter newLeader() {
-        return new HistoryWriter(() -> cluster.state(), this::at, this::stores, clock);
+        return new HistoryWriter(
+                () -> cluster.state(),
+                this::at,
+                this::stores,
+                new EvidenceWriter(_ -> List.of(), command -> cluster.apply(command)),
+                clock);
     }
 
     private HistoryService node(Site site) {
@@ -172,6 +189,109 @@ class HistoryTest {
                 TestCluster.FIRST,
                 new CatalogRow(job.row().orElseThrow(), job.pieceHeader().orElseThrow()));
         return job;
+    }
+
+    private List<RecoveryEvent> events(Site site) {
+        return node(site).recoveries(new HistoryApi.Days(400)).events();
+    }
+
+    private PlanRun planTest(PlanRun.State end) {
+        PlanRun run = TestRuns.of(cluster, RunMode.TEST, end, List.of());
+        cluster.apply(new RunStore.Stored(run, StateCommand.ANY_VERSION).update(run));
+        return run;
+    }
+
+    @Test
+    void aRunLeavesTheClusterStateOnlyWhenTheHistoryHasIt() throws Exception {
+        local.dead = true;
+        dr.dead = true;
+        Stream.generate(() -> planTest(PlanRun.State.COMPLETE)).limit(5).forEach(_ -> leader.runRound());
+        assertThat(RunStore.all(cluster.state())).hasSize(5);
+        assertThat(node(Site.DR).recoveries(new HistoryApi.Days(1)).unknown()).startsWith("No catalog answers");
+
+        local.dead = false;
+        dr.dead = false;
+        assertThat(events(Site.DR)).as("before the leader has written them").hasSize(5);
+        leader.runRound();
+        assertThat(RunStore.all(cluster.state())).hasSize(3);
+
+        local.dead = true;
+        cluster = cluster.failover(new Epoch(2, Site.DR), cluster.now());
+        newLeader().runRound();
+        cluster.pass(Duration.ofDays(360));
+        local = new Database();
+        newLeader().runRound();
+        dr.dead = true;
+        assertThat(events(Site.LOCAL))
+                .extracting(RecoveryText::title)
+                .hasSize(6)
+                .startsWith("failover to dr", "test of shop at dr");
+    }
+
+    @Test
+    void whatTheLostSiteAloneKnewComesBackWithIt() {
+        PlanRun open = planTest(PlanRun.State.RUNNING);
+        TestCluster atDr = cluster.failover(new Epoch(2, Site.DR));
+        dr.dead = true;
+        cluster.apply(RunStore.require(cluster.state(), open.id())
+                .update(open.with(PlanRun.State.COMPLETE, Moment.of(cluster.now()), open.tasks())));
+        planTest(PlanRun.State.FAILED);
+        leader.runRound();
+
+        local.dead = true;
+        dr.dead = false;
+        cluster = atDr;
+        cluster.apply(RunStore.require(cluster.state(), open.id())
+                .update(RunRules.cancel(open, "Cancelled", Moment.of(cluster.now()))));
+        leader = newLeader();
+        leader.runRound();
+        assertThat(events(Site.DR)).extracting(RecoveryText::result).containsExactly("complete", "cancelled");
+
+        local.dead = false;
+        roundAfter(Duration.ofMinutes(1));
+        assertThat(events(Site.DR))
+                .containsExactlyInAnyOrderElementsOf(events(Site.LOCAL))
+                .extracting(RecoveryText::result)
+                .containsExactlyInAnyOrder("complete", "failed", "passed");
+    }
+
+    @Test
+    void aCatalogOfTheOldReleaseGetsTheEventsOnceItIsUpgraded() throws Exception {
+        local.isOld = true;
+        dr.isOld = true;
+        Stream.generate(() -> planTest(PlanRun.State.COMPLETE)).limit(4).forEach(_ -> leader.runRound());
+        assertThat(RunStore.all(cluster.state())).hasSize(4);
+        assertThat(node(Site.DR).recoveries(new HistoryApi.Days(1)).unknown()).isNotNull();
+
+        dr.isOld = false;
+        roundAfter(Duration.ofMinutes(1));
+        assertThat(RunStore.all(cluster.state())).hasSize(3);
+        assertThat(events(Site.LOCAL)).hasSize(4);
+
+        local.isOld = false;
+        roundAfter(Duration.ofMinutes(1));
+        dr.dead = true;
+        assertThat(events(Site.LOCAL)).hasSize(4);
+    }
+
+    @Test
+    void aDayKeepsItsRpoAndItsTarget() throws Exception {
+        cluster.set(TestRuns.POLICY, Map.of("rpo", "6h"));
+        backUp(1);
+        roundAfter(Duration.ofHours(9));
+        backUp(2);
+        roundAfter(Duration.ofHours(5));
+        backUp(3);
+        roundAfter(Duration.ofHours(12));
+        cluster.set(TestRuns.POLICY, Map.of("rpo", "2d"));
+        cluster.pass(Duration.ofHours(1));
+        newLeader().runRound();
+
+        local.dead = true;
+        assertThat(node(Site.DR).recoveries(new HistoryApi.Days(3)).rpoDays())
+                .extracting(day -> day.date() + " " + RecoveryText.word(day.verdict()) + " "
+                        + day.targets().size())
+                .containsExactly("2023-11-14 met 1", "2023-11-15 missed 1", "2023-11-16 missed 2");
     }
 
     @Test
@@ -258,7 +378,13 @@ class HistoryTest {
                 CRIT,
                 "full"));
         cluster.set(TestCluster.NIGHTLY, Map.of("cron", "0 * * * *"));
-        new HistoryWriter(() -> cluster.reread().state(), this::at, this::stores, clock).runRound();
+        new HistoryWriter(
+                        () -> cluster.reread().state(),
+                        this::at,
+                        this::stores,
+                        new EvidenceWriter(_ -> List.of(), _ -> {}),
+                        clock)
+                .runRound();
 
         assertThat(crit(Site.DR).strip()).isEqualTo("nmml");
         assertThat(crit(Site.DR).total().missed())

@@ -1,6 +1,8 @@
 package io.holdfast.node.api;
 
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
@@ -16,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param days of all clients together, oldest first; empty for 24 hours, or for a group or an owner
  * @param problems the problems that are open now
  * @param cluster absent where the report is about some clients only
+ * @param recoveries of these clients, and without days for a group or an owner; absent if the caller sees only some clients
  */
 public record AdminReport(
         Moment from,
@@ -24,7 +27,8 @@ public record AdminReport(
         List<Client> clients,
         List<HistoryView.Day> days,
         List<StatusView.Need> problems,
-        @Nullable Cluster cluster) {
+        @Nullable Cluster cluster,
+        @Nullable RecoveryHistory recoveries) {
     public AdminReport {
         clients = List.copyOf(clients);
         days = List.copyOf(days);
@@ -89,6 +93,17 @@ public record AdminReport(
     /** Counts the clients that match the filter. */
     public long count(Predicate<Client> filter) {
         return clients.stream().filter(filter).count();
+    }
+
+    /** When the newest test of a plan began that each client has passed in the period, by its name. */
+    public Map<String, Moment> planTests() {
+        Map<String, Moment> newest = new HashMap<>();
+        for (RecoveryEvent event : recoveries == null ? List.<RecoveryEvent>of() : recoveries.events()) {
+            if (event.kind() == RecoveryEvent.Kind.TEST && event.result().succeeded()) {
+                event.sources().forEach(source -> newest.putIfAbsent(source.client(), event.started()));
+            }
+        }
+        return newest;
     }
 
     /** The newest rehearsal, if the report is about the cluster and there was one. */

@@ -67,11 +67,12 @@ public final class AdminReportReader {
         Set<String> subjects =
                 clients.stream().map(c -> CLIENT_SUBJECT_PREFIX + c.name()).collect(Collectors.toSet());
         boolean rolling = scope.days() == 1;
+        Moment from = Moment.at(
+                rolling
+                        ? now.minus(Duration.ofDays(1))
+                        : now.truncatedTo(ChronoUnit.DAYS).minus(Duration.ofDays(scope.days() - 1L)));
         return new AdminReport(
-                Moment.at(
-                        rolling
-                                ? now.minus(Duration.ofDays(1))
-                                : now.truncatedTo(ChronoUnit.DAYS).minus(Duration.ofDays(scope.days() - 1L))),
+                from,
                 Moment.at(now),
                 clients.stream().map(AdminReport.Client::outcomes).reduce(Outcomes.NONE, Outcomes::plus),
                 clients,
@@ -79,7 +80,34 @@ public final class AdminReportReader {
                 status.needs().stream()
                         .filter(need -> scope.hasAllClients() || subjects.contains(need.subject()))
                         .toList(),
-                scope.hasAllClients() ? readCluster(api, history, status.activeSite()) : null);
+                scope.hasAllClients() ? readCluster(api, history, status.activeSite()) : null,
+                readRecoveries(api, scope, from, clients));
+    }
+
+    private static @Nullable RecoveryHistory readRecoveries(
+            NodeApi api, Scope scope, Moment from, List<AdminReport.Client> clients) {
+        RecoveryHistory all;
+        try {
+            all = api.recoveries(new HistoryApi.Days(Math.max(2, scope.days()))); // 24 hours touch two days
+        } catch (ApiException e) {
+            if (e.isForbidden()) {
+                return null;
+            }
+            if (e.kind() == ApiException.Kind.NOT_FOUND) {
+                return new RecoveryHistory("This node is not upgraded yet", List.of(), List.of());
+            }
+            throw e;
+        }
+        Set<String> names = clients.stream().map(AdminReport.Client::name).collect(Collectors.toSet());
+        return new RecoveryHistory(
+                all.unknown(),
+                all.events().stream()
+                        .filter(event -> event.started().micros() >= from.micros())
+                        .map(event -> scope.hasAllClients() ? event : event.restrictedTo(names::contains))
+                        .filter(event ->
+                                scope.hasAllClients() || !event.sources().isEmpty())
+                        .toList(),
+                scope.hasAllClients() ? all.rpoDays() : List.of());
     }
 
     private static List<AdminReport.Client> readClients(

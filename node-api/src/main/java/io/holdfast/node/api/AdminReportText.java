@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -77,16 +78,19 @@ public final class AdminReportText {
         return String.format(Locale.ROOT, "%,d", count);
     }
 
-    /** Summarizes the data owners' restore tests. */
-    public static String ownersTests(AdminReport report) {
-        long tested = report.count(
-                c -> c.tested() != null && c.tested().micros() >= report.from().micros());
-        return "%s of %s certified by a restore test, %s rejected; %s tested in this period"
+    /** Summarizes the data owners' verdicts, and how many clients they or a plan have tested. */
+    public static String restoreTests(AdminReport report) {
+        Map<String, Moment> byPlans = report.planTests();
+        long tested = report.count(c -> byPlans.containsKey(c.name())
+                || (c.tested() != null && c.tested().micros() >= report.from().micros()));
+        RecoveryHistory recoveries = report.recoveries();
+        return "%s of %s certified by a restore test, %s rejected; %s tested %s in this period"
                 .formatted(
                         formatCount(countWithCertification(report, OwnerApi.Certification.CERTIFIED)),
                         Counts.of(report.clients().size(), "client"),
                         formatCount(countWithCertification(report, OwnerApi.Certification.NOT_CERTIFIED)),
-                        formatCount(tested));
+                        formatCount(tested),
+                        recoveries == null || recoveries.unknown() != null ? "by an owner" : "by an owner or a plan");
     }
 
     private static long countWithCertification(AdminReport report, OwnerApi.Certification certification) {
@@ -143,7 +147,8 @@ public final class AdminReportText {
                                 .formatted(
                                         formatCount(targets - report.count(AdminReport.Client::missesRpo)),
                                         Counts.of(targets, "client")));
-        lines.add("Restore tests: " + ownersTests(report) + ".");
+        lines.add("Restore tests: " + restoreTests(report) + ".");
+        Optional.ofNullable(report.recoveries()).ifPresent(history -> lines.addAll(recoveryLines(history)));
         AdminReport.Cluster cluster = report.cluster();
         if (cluster != null) {
             lines.add("Last rehearsal: "
@@ -160,6 +165,20 @@ public final class AdminReportText {
         }
         lines.add(problemsLine(report));
         lines.addAll(problemClientLines(report, maxClients));
+        return lines;
+    }
+
+    private static List<String> recoveryLines(RecoveryHistory history) {
+        List<String> lines = new ArrayList<>();
+        if (history.unknown() != null) {
+            lines.add("Tests and recoveries may be missing. " + history.unknown() + ".");
+        }
+        lines.add("Plan tests: " + RecoveryText.tally(history, RecoveryEvent.Kind.TEST) + ".");
+        lines.add("Rehearsals: " + RecoveryText.tally(history, RecoveryEvent.Kind.REHEARSAL) + ".");
+        lines.add("Failovers and recoveries: " + RecoveryText.realEvents(history) + ".");
+        if (!history.rpoDays().isEmpty()) {
+            lines.add("RPO by day: " + RecoveryText.rpoDays(history) + ".");
+        }
         return lines;
     }
 

@@ -14,6 +14,13 @@ public interface HistoryApi {
     @Route("GET /history/stores")
     List<StoreForecast> storeForecasts();
 
+    /** Returns every test, rehearsal, change of site and run of a plan, and the RPO achieved on each day. */
+    @Route("GET /history/recoveries?days=365")
+    RecoveryHistory recoveries(Days period);
+
+    /** @param days as in {@link Period} */
+    record Days(int days) {}
+
     /**
      * The clients and period of a history query.
      *

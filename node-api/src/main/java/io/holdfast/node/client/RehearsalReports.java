@@ -45,7 +45,8 @@ public final class RehearsalReports {
                         null));
     }
 
-    private static Optional<RehearsalView> parseReport(Resource resource) {
+    /** Empty if it cannot be read. */
+    public static Optional<RehearsalView> parseReport(Resource resource) {
         try {
             return Optional.ofNullable(ApiJson.read(
                             RehearsalResource.of(resource).report(), new TypeReference<RehearsalView>() {}))

@@ -9,4 +9,7 @@ import io.holdfast.standard.Site;
  * @param sinceMicros the leader's time of SwitchPrepare, epoch microseconds
  * @param limitMillis the time within which its coordinator completes or aborts it; 0 if unspecified
  */
-public record PendingSwitchover(Site target, long sinceMicros, String reason, String operator, long limitMillis) {}
+public record PendingSwitchover(Site target, long sinceMicros, String reason, String operator, long limitMillis) {
+    /** How the audit note of its beginning begins. */
+    public static final String BEGIN_NOTE = "switchover begins: ";
+}

@@ -309,7 +309,7 @@ final class SiteSection extends ClusterStateSection {
             recordNote(
                     nowMicros,
                     command.operator(),
-                    "switchover begins: " + command.reason(),
+                    PendingSwitchover.BEGIN_NOTE + command.reason(),
                     command.target().word());
         } else if (command.limitMillis() > 0) {
             // A repeated prepare restarts the time limit.

@@ -123,7 +123,7 @@ class AlertDispatcherTest {
         }
         asked.add(scope);
         Moment at = Moment.of(cluster.now());
-        return new AdminReport(at, at, Outcomes.NONE, List.of(), List.of(), List.of(), null);
+        return new AdminReport(at, at, Outcomes.NONE, List.of(), List.of(), List.of(), null, null);
     }
 
     /** Lets the time pass until the next such hour of UTC, without a round. */

@@ -13,11 +13,11 @@ import java.util.Comparator;
 import java.util.List;
 
 /** Says, for the loss ledger, which moment of each source has survived its site. Pure. */
-final class LossLedgerSources {
+public final class LossLedgerSources {
     private LossLedgerSources() {}
 
     /** @param lossMicros backups that were protected after this time do not count */
-    static List<SourcePoint> before(ClusterState state, long lossMicros) {
+    public static List<SourcePoint> before(ClusterState state, long lossMicros) {
         return StateQueries.of(state).clients().stream()
                 .filter(client -> !client.view().retired())
                 .flatMap(client -> FoundGuests.expand(

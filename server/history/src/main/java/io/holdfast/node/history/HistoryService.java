@@ -8,6 +8,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.HistoryApi;
 import io.holdfast.node.api.HistoryView;
+import io.holdfast.node.api.RecoveryHistory;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.api.StoreForecast;
 import io.holdfast.node.health.HealthChecks.Fact;
@@ -41,12 +42,16 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Serves history queries from the local cluster state and the nearest reachable catalog database. For recent weeks, rereads only
  * the days that have changed. Thread-safe; blocks.
  */
 public final class HistoryService implements HistoryApi {
+    private static final Logger LOG = LoggerFactory.getLogger(HistoryService.class);
+
     /** How long to wait for a catalog before trying the next one. */
     private static final Duration CATALOG_TIMEOUT = Duration.ofSeconds(3);
 
@@ -124,9 +129,7 @@ public final class HistoryService implements HistoryApi {
 
     @Override
     public HistoryView history(Period period) {
-        if (period.days() < 1 || period.days() > Period.MOST_DAYS) {
-            throw ApiException.usage("Not a period: " + period.days() + " days", "Ask for 1 to " + Period.MOST_DAYS);
-        }
+        requirePeriod(period.days());
         StateQueries seen = queries();
         Instant now = clock.instant();
         List<StateQueries.Client> clients = (period.client() == null
@@ -164,6 +167,29 @@ public final class HistoryService implements HistoryApi {
                         .sorted(RestorePointFinder.WORST_FIRST)
                         .toList(),
                 tally.days());
+    }
+
+    private static void requirePeriod(int days) {
+        if (days < 1 || days > Period.MOST_DAYS) {
+            throw ApiException.usage("Not a period: " + days + " days", "Ask for 1 to " + Period.MOST_DAYS);
+        }
+    }
+
+    @Override
+    public RecoveryHistory recoveries(Days period) {
+        requirePeriod(period.days());
+        StateQueries queries = queries();
+        var reader = new EvidenceReader(queries, period.days(), Micros.now(clock));
+        for (Endpoint at : HistoryWriter.databases(queries, nearestSite(queries))) {
+            try {
+                if (catalogs.apply(at).incarnation().keepsEvents()) {
+                    return reader.read(catalogs.apply(at));
+                }
+            } catch (RemoteException e) {
+                LOG.debug("Catalog {} does not give its events: {}", at, e.getMessage());
+            }
+        }
+        return new RecoveryHistory("No catalog answers that is upgraded to this release", List.of(), List.of());
     }
 
     @Override

@@ -1,7 +1,10 @@
 package io.holdfast.node.history;
 
 import io.holdfast.catalog.BackupHistoryStore;
+import io.holdfast.catalog.BackupHistoryStore.Incarnation;
 import io.holdfast.catalog.CatalogDatabase;
+import io.holdfast.catalog.proto.v1.AddHistoryRequest;
+import io.holdfast.catalog.proto.v1.HistoryEvent;
 import io.holdfast.catalog.proto.v1.HistoryRun;
 import io.holdfast.catalog.proto.v1.StoreFill;
 import io.holdfast.node.api.StatusView;
@@ -34,7 +37,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes backup outcomes, and daily store usage, to every catalog database of both sites. Runs on the active leader and has no
+ * Writes backup outcomes, daily store usage and the evidence of recoveries to every catalog database of both sites. Runs on the active leader and has no
  * durable state: a new leader rewrites everything in the cluster state, idempotently. A new or previously unreachable database
  * exchanges differing days with the others.
  *
@@ -51,10 +54,11 @@ public final class HistoryWriter {
     private final Supplier<ClusterState> clusterState;
     private final Function<Endpoint, BackupHistoryStore> catalogs;
     private final Supplier<List<StatusView.Store>> stores;
+    private final EvidenceWriter evidence;
     private final InstantSource clock;
 
     /** The databases that have received every write, with their incarnations. */
-    private final Map<Endpoint, String> inSyncDatabases = new LinkedHashMap<>();
+    private final Map<Endpoint, Incarnation> inSyncDatabases = new LinkedHashMap<>();
 
     /** By store, the last day on which its usage was recorded. */
     private final Map<String, Long> lastUsageDay = new HashMap<>();
@@ -69,7 +73,9 @@ public final class HistoryWriter {
             Supplier<ClusterState> clusterState,
             Function<Endpoint, BackupHistoryStore> catalogs,
             Supplier<List<StatusView.Store>> stores,
+            EvidenceWriter evidence,
             InstantSource clock) {
+        this.evidence = evidence;
         this.clusterState = clusterState;
         this.catalogs = catalogs;
         this.stores = stores;
@@ -96,6 +102,7 @@ public final class HistoryWriter {
 
             inSyncDatabases.keySet().retainAll(all);
             all.forEach(at -> ensureInSync(at, now));
+            evidence.sampleWal(queries, Micros.of(now));
         }
         if (inSyncDatabases.isEmpty()) {
             return;
@@ -105,14 +112,31 @@ public final class HistoryWriter {
             writeMissed(queries, now);
             writeStoreUsage(now);
         }
+        if (!eventKeepers().isEmpty()) {
+            evidence.write(
+                    queries,
+                    Micros.of(now),
+                    eventKeepers().stream().map(catalogs).toList(),
+                    event -> {
+                        writeToAll(AddHistoryRequest.newBuilder().addEvents(event));
+                        return !eventKeepers().isEmpty();
+                    });
+        }
+    }
+
+    private List<Endpoint> eventKeepers() {
+        return inSyncDatabases.entrySet().stream()
+                .filter(database -> database.getValue().keepsEvents())
+                .map(Map.Entry::getKey)
+                .toList();
     }
 
     /** Brings a new or previously unreachable database in sync with the others. */
     private void ensureInSync(Endpoint at, Instant now) {
-        String known = inSyncDatabases.remove(at);
+        Incarnation known = inSyncDatabases.remove(at);
         try {
             BackupHistoryStore database = catalogs.apply(at);
-            String incarnation = database.incarnation();
+            Incarnation incarnation = database.incarnation();
             if (!incarnation.equals(known)) {
                 if (inSyncDatabases.isEmpty()) {
                     writtenOutcomes = Map.of();
@@ -121,6 +145,13 @@ public final class HistoryWriter {
                 }
                 for (Endpoint other : inSyncDatabases.keySet()) {
                     exchange(database, catalogs.apply(other), now);
+                }
+                if (eventKeepers().isEmpty()) {
+                    evidence.forget();
+                }
+                for (Endpoint other : incarnation.keepsEvents() ? eventKeepers() : List.<Endpoint>of()) {
+                    copyDifferingEvents(database, catalogs.apply(other));
+                    copyDifferingEvents(catalogs.apply(other), database);
                 }
             }
             inSyncDatabases.put(at, incarnation);
@@ -141,14 +172,25 @@ public final class HistoryWriter {
             if (!day.getValue().equals(there.get(day.getKey()))) {
                 List<HistoryRun> runs = from.runs(day.getKey(), HistoryRun.getDefaultInstance());
                 while (!runs.isEmpty()) {
-                    to.addHistory(runs, List.of());
+                    to.addHistory(AddHistoryRequest.newBuilder().addAllRuns(runs));
                     runs = from.runs(day.getKey(), runs.getLast());
                 }
             }
         }
         for (List<StoreFill> fills : batches(from.storeFills(CapacityForecaster.firstDay(now)).stream())
                 .toList()) {
-            to.addHistory(List.of(), fills);
+            to.addHistory(AddHistoryRequest.newBuilder().addAllFills(fills));
+        }
+    }
+
+    private static void copyDifferingEvents(BackupHistoryStore from, BackupHistoryStore to) throws RemoteException {
+        Map<Long, Long> there = to.eventDigestsByDay();
+        for (var day : from.eventDigestsByDay().entrySet()) {
+            if (!day.getValue().equals(there.get(day.getKey()))) {
+                for (HistoryEvent event : from.events(day.getKey(), day.getKey())) {
+                    to.addHistory(AddHistoryRequest.newBuilder().addEvents(event));
+                }
+            }
         }
     }
 
@@ -166,7 +208,7 @@ public final class HistoryWriter {
                 }
             });
         }
-        batches(news.stream()).forEach(runs -> writeToAll(runs, List.of()));
+        writeRuns(news.stream());
         writtenOutcomes = now;
         writtenJobs = jobs;
     }
@@ -174,7 +216,7 @@ public final class HistoryWriter {
     private void writeMissed(StateQueries queries, Instant now) {
         Instant until = now.minus(HealthChecks.BACKUP_START_GRACE);
         Instant after = Collections.max(List.of(missedCheckedUntil, now.minus(MISSED_LOOKBACK)));
-        batches(HistoryRunExtractor.missedRuns(queries, after, until)).forEach(runs -> writeToAll(runs, List.of()));
+        writeRuns(HistoryRunExtractor.missedRuns(queries, after, until));
         missedCheckedUntil = until;
     }
 
@@ -183,9 +225,8 @@ public final class HistoryWriter {
         long today = BackupHistoryStore.epochDay(micros);
         for (StatusView.Store store : stores.get()) {
             if (store.reachable() && !Objects.equals(lastUsageDay.put(store.endpoint(), today), today)) {
-                writeToAll(
-                        List.of(),
-                        List.of(StoreFill.newBuilder()
+                writeToAll(AddHistoryRequest.newBuilder()
+                        .addFills(StoreFill.newBuilder()
                                 .setStore(store.endpoint())
                                 .setMicros(micros)
                                 .setUsedBytes(store.packBytes())
@@ -194,11 +235,15 @@ public final class HistoryWriter {
         }
     }
 
+    private void writeRuns(Stream<HistoryRun> runs) {
+        batches(runs).forEach(batch -> writeToAll(AddHistoryRequest.newBuilder().addAllRuns(batch)));
+    }
+
     /** A database that fails the write is out of sync. If none is in sync, everything is written again. */
-    private void writeToAll(List<HistoryRun> runs, List<StoreFill> fills) {
+    private void writeToAll(AddHistoryRequest.Builder news) {
         for (Endpoint at : List.copyOf(inSyncDatabases.keySet())) {
             try {
-                catalogs.apply(at).addHistory(runs, fills);
+                catalogs.apply(at).addHistory(news);
             } catch (RemoteException e) {
                 LOG.info("Cannot write the history to catalog {}; will retry: {}", at, e.getMessage());
                 inSyncDatabases.remove(at);

@@ -193,7 +193,6 @@ public final class PlanRunner implements Runnable {
                                     ? Deed.Result.DONE
                                     : Deed.Result.FAILED,
                             run.id() + " is " + run.state()));
-            RunStore.prune(context.stateStore().state(), run).forEach(context.stateStore()::submit);
         }
     }
 

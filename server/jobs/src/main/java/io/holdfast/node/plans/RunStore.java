@@ -23,6 +23,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -130,13 +131,20 @@ public final class RunStore {
         return screens;
     }
 
-    /** Returns the commands that delete the oldest runs like this one, each after its screens. */
-    static List<StateCommand> prune(ClusterState state, PlanRun newest) {
+    /**
+     * Returns the commands that delete the oldest ended runs, each after its screens.
+     *
+     * @param mayGo whether the history has what it keeps of a run
+     */
+    public static List<StateCommand> prune(ClusterState state, Predicate<PlanRun> mayGo) {
         return all(state).stream()
                 .map(Stored::run)
-                .filter(run -> run.state().hasEnded() && run.noun().equals(newest.noun()))
-                .filter(run -> run.request().plan().equals(newest.request().plan()))
-                .skip(MAX_ENDED_RUNS)
+                .filter(run -> run.state().hasEnded())
+                .collect(Collectors.groupingBy(run -> List.of(run.request().plan(), run.noun())))
+                .values()
+                .stream()
+                .flatMap(alike -> alike.stream().skip(MAX_ENDED_RUNS))
+                .filter(mayGo)
                 .flatMap(run -> state.resources(Resource.Type.PLAN_RUN).stream()
                         .map(VersionedResource::resource)
                         .filter(resource -> resource.name().startsWith(run.id().toString()))

@@ -31,6 +31,7 @@ import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.PreflightView;
 import io.holdfast.node.api.Protection;
 import io.holdfast.node.api.ReconcileView;
+import io.holdfast.node.api.RecoveryHistory;
 import io.holdfast.node.api.RehearsalView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
@@ -306,6 +307,11 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
                 null);
         return answer(
                 "history", new HistoryView(null, List.of(client), List.of(new HistoryView.Day("2026-11-21", sum))));
+    }
+
+    @Override
+    public RecoveryHistory recoveries(Days period) {
+        return answer("recoveries", new RecoveryHistory(null, List.of(), List.of()));
     }
 
     @Override

@@ -41,7 +41,7 @@ class ReportPageController {
 
     @Get("/report.csv")
     HttpResponse<?> downloadCsv(ConsoleRequest request) {
-        String table = BYTE_ORDER_MARK + AdminReportCsv.of(readReport(request));
+        String table = BYTE_ORDER_MARK + AdminReportCsv.of(readReport(request), AdminReportCsv.Table.CLIENTS);
         LocalDate today = LocalDate.ofInstant(request.now(), ZoneOffset.UTC);
         return HttpResponse.ok(table.getBytes(StandardCharsets.UTF_8))
                 .contentType("text/csv; charset=utf-8")

@@ -35,7 +35,8 @@ class AdminReportTest {
                 List.of(clients),
                 days,
                 List.of(),
-                new AdminReport.Cluster("local", null, 1_000L, null, List.of(), List.of()));
+                new AdminReport.Cluster("local", null, 1_000L, null, List.of(), List.of()),
+                null);
     }
 
     @Test
@@ -47,7 +48,7 @@ class AdminReportTest {
                         "Period: 1 Jan 1970, 00:00 to 2 Jan 1970, 00:00 UTC, 2 clients.",
                         "Backups: 4 good (3 at both sites, 1 with warnings); 2 failed, 1 missed.",
                         "RPO: met now by 0 of 2 clients with a target.",
-                        "Restore tests: 0 of 2 clients certified by a restore test, 0 rejected; 0 tested in this period.",
+                        "Restore tests: 0 of 2 clients certified by a restore test, 0 rejected; 0 tested by an owner in this period.",
                         "Last rehearsal: never.",
                         "Uploaded: 5.0 kB.",
                         "Dedup ratio: unknown, since a catalog or store does not answer.",
@@ -58,13 +59,14 @@ class AdminReportTest {
 
     @Test
     void aNameStaysTextInASpreadsheetAndWhatIsUnknownIsEmpty() {
-        List<String> rows = AdminReportCsv.of(report(List.of(), client("=a,\"b\"", BackupMark.BAD)))
+        List<String> rows = AdminReportCsv.of(
+                        report(List.of(), client("=a,\"b\"", BackupMark.BAD)), AdminReportCsv.Table.CLIENTS)
                 .lines()
                 .toList();
         assertThat(rows.getLast())
                 .isEqualTo(
                         "\"'=a,\"\"b\"\"\",\"standard\",\"\",1970-01-01T00:00:00.000000Z,1970-01-02T00:00:00.000000Z,"
-                                + "4,3,1,2,1,0,57.1,1970-01-01T00:00:00.000000Z,bad,6h,false,unknown,,5000,9,");
+                                + "4,3,1,2,1,0,57.1,1970-01-01T00:00:00.000000Z,bad,6h,false,unknown,,5000,9,,");
         assertThat(rows.getFirst().split(",", -1))
                 .hasSameSizeAs(rows.getLast().replace("a,", "a").split(",", -1));
     }
