@@ -110,6 +110,8 @@ public record Resource(
         METHOD,
         /** The keys with which a vendor of packages signs; signed. */
         VENDOR,
+        /** The file that each client has as a hook of this name; signed. */
+        HOOK,
         /** The recipients, filters and channel of notifications. */
         ALERT,
         /** Revoked certificates. */
@@ -132,6 +134,11 @@ public record Resource(
         /** Whether the cluster keeps it about one client. Its name begins with that client's id. */
         public boolean isClientRecord() {
             return this == BACKUP_MARKS || this == MACHINES_IN_SERVICE || this == FOUND_GUESTS || this == LATE_BACKUP;
+        }
+
+        /** Whether it holds an administrator's signed statement, which agents verify. */
+        public boolean isStatement() {
+            return this == VENDOR || this == METHOD || this == HOOK;
         }
 
         /** The word in commands and the API: {@code domain-key}. The cluster state stores {@link #name()} instead. */

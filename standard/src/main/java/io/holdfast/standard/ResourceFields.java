@@ -111,7 +111,7 @@ public final class ResourceFields {
             case PLAN -> PlanResource.of(resource).toResource(id);
             case GROUP_RESTORE, PLAN_RUN -> resource;
             case POOL -> PoolResource.of(resource).toResource(id);
-            case INVITATION, REVOCATION, METHOD, VENDOR -> resource;
+            case INVITATION, REVOCATION, METHOD, VENDOR, HOOK -> resource;
         };
         return new Resource(
                 id,

@@ -209,7 +209,7 @@ class FormatsTest {
                 case GROUP_RESTORE, PLAN_RUN, POOL -> resource;
                 case APPROVAL, FOUR_EYES -> resource;
                 case REHEARSAL -> RehearsalResource.of(resource).toResource(ID);
-                case INVITATION, METHOD, VENDOR -> resource;
+                case INVITATION, METHOD, VENDOR, HOOK -> resource;
                 case ACCOUNT, SIGN_ON, PORTAL, VERDICT, OWNER_NOTE -> resource;
                 case BACKUP_MARKS, MACHINES_IN_SERVICE, FOUND_GUESTS, LATE_BACKUP -> resource;
                 case OWNER -> OwnerResource.of(resource).toResource(ID);

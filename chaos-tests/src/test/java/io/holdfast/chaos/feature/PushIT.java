@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A machine becomes a client by one file. Methods and agents then arrive by push, also when the local site is lost. The agents
+ * A machine becomes a client by one file. Methods, hooks and agents then arrive by push, also when the local site is lost. The agents
  * are real processes; needs {@code tar}, {@code sha256sum} and a kernel with Landlock.
  */
 @Tag("gate")
@@ -76,6 +76,14 @@ class PushIT {
         installation.paste(file.toString(), "thief", 3);
         says(0, "backup db1");
         says(0, build + " --out " + temp.resolve("again.run") + " --passphrase-file " + passphrase);
+
+        // A hook reaches the client at once, and its stand-in when that has joined.
+        Path ran = temp.resolve("ran");
+        Path hook = Files.writeString(temp.resolve("mark"), "#!/bin/sh\necho first >" + ran + "\n");
+        assertThat(says(6, "hook add mark " + hook + " --client db1"))
+                .containsPattern("db1 +own .* INSTALLED")
+                .containsPattern("db1 +stand-in .* WAITING");
+        says(0, "client set db1 --yes --run-before mark");
         installation.paste(temp.resolve("again-dr.run").toString(), "stand-in", 0);
 
         // Another vendor's method. The job that needs it brings it, if nothing has before.
@@ -87,6 +95,7 @@ class PushIT {
         assertThat(says(0, "backup db1 --json --source tar://" + source))
                 .containsSubsequence("the agent lacks it", "Pushed tar 1.0", "has acknowledged");
         assertThat(newestRow()).containsEntry("methods", "tar 1.0");
+        assertThat(ran).hasContent("first");
         says(0, "client set db1 --yes --source tar://" + source);
         awaitAgents("tar", "1.0");
 
@@ -116,6 +125,8 @@ class PushIT {
         says(0, "method remove agent --yes");
         awaitAgents("agent", Release.CURRENT.toString());
 
+        await("hook list", "db1 +stand-in .* INSTALLED");
+
         // A node that has lost its packages fetches them; then DR needs nothing of local.
         SmallCluster.deleteTree(
                 new ProgramCommandLines(cluster).dataFolder("d1").resolve("methods"));
@@ -130,8 +141,15 @@ class PushIT {
         says(0, restore + "?trusted");
         assertThat(temp.resolve("back/plan")).hasContent("of the first week");
         says(0, "method rollout tar 1.1");
+        Files.writeString(hook, "#!/bin/sh\necho second >" + ran + "\n");
+        assertThat(says(6, "hook add mark " + hook))
+                .contains("No node of site local answers")
+                .containsPattern("db1 +stand-in .* INSTALLED");
         says(0, "backup db1 --wait-for local");
         assertThat(newestRow()).containsEntry("methods", "tar 1.1");
+        assertThat(ran).hasContent("second");
+        assertThat(says(6, "hook remove mark --yes")).containsPattern("db1 +stand-in .* REMOVED");
+        assertThat(says(1, "backup db1 --wait-for local")).contains("There is no program mark");
     }
 
     private Path tar(String version) throws IOException {

@@ -11,7 +11,7 @@ final class HelpCommandListRenderer {
     private static final String COMMAND_GROUPS = """
             Common commands: init status client backup backups jobs find ls restore failover
             Backups: undo versions diff cat extract mount downloads import history report verify \
-            job group schedule method
+            job group schedule method hook
             Retention: policy retention expire hold mark undelete gc
             Disaster recovery: drill rehearse plan rescue switchover auto-failover ack-policy replication link \
             loss-ledger reconcile recover verify-mbr readmit contact

@@ -51,6 +51,7 @@ import io.holdfast.node.cli.jobs.JobsCommand;
 import io.holdfast.node.cli.jobs.RestoreCommand;
 import io.holdfast.node.cli.jobs.UndoCommand;
 import io.holdfast.node.cli.keys.KeyCommand;
+import io.holdfast.node.cli.methods.HookCommand;
 import io.holdfast.node.cli.methods.MethodCommand;
 import io.holdfast.node.cli.monitoring.AlertCommand;
 import io.holdfast.node.cli.monitoring.HistoryCommand;
@@ -122,6 +123,7 @@ public final class HoldfastCommand implements Runnable, Terminal.Owner {
             ClientCommand.class,
             BootstrapCommand.class,
             MethodCommand.class,
+            HookCommand.class,
             ResourceCommandFactory.Groups.class,
             ResourceCommandFactory.Schedules.class,
             ResourceCommandFactory.Devices.class,

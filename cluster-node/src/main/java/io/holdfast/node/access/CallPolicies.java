@@ -222,6 +222,7 @@ public final class CallPolicies {
 
                 // Methods. An uploaded package takes effect only when a statement names it.
                 unaudited(NodeApi::methods, LOCAL, clusterWide(VIEW)),
+                unaudited(NodeApi::hooks, LOCAL, clusterWide(VIEW)),
                 unaudited(NodeApi::packagePart, LOCAL, ADMIN),
                 unaudited(NodeApi::uploadPackage, LOCAL, ADMIN),
                 audited(NodeApi::pushMethods, LOCAL, forClient(CLIENTS, Push::client)),

@@ -62,7 +62,7 @@ final class ScopedViews {
         Optional<ResourceView> whole = Optional.of(view);
         return switch (resource.type()) {
             case GROUP, SCHEDULE, POLICY, DEVICE, CATALOG, CONTACT, LINK -> whole;
-            case PLAN, REPLICATION, REHEARSAL, REVOCATION, OPERATOR, OWNER, PORTAL, METHOD, VENDOR ->
+            case PLAN, REPLICATION, REHEARSAL, REVOCATION, OPERATOR, OWNER, PORTAL, METHOD, VENDOR, HOOK ->
                 whole.filter(_ -> scope.isClusterWide());
             // A user who may edit a client must be able to write its secrets back unchanged.
             case CLIENT ->

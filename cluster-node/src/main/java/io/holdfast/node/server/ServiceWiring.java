@@ -117,6 +117,7 @@ final class ServiceWiring {
                 () -> PendingDomainMoves.healthFacts(stateStore.state()),
                 console::healthFacts,
                 () -> MethodHealthChecks.facts(jobs.methodPush.failures()),
+                () -> MethodHealthChecks.hookFacts(jobs.methodPush.hookFailures()),
                 storage::healthFacts);
         healthCollector = new HealthCollector(
                 config.node(),

@@ -3,6 +3,8 @@ package io.holdfast.node.service;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.holdfast.agent.packages.AdminStatement;
+import io.holdfast.agent.packages.HookStatement;
 import io.holdfast.agent.packages.MethodRollout;
 import io.holdfast.agent.packages.SignedAdminStatement;
 import io.holdfast.agent.packages.VendorKeys;
@@ -32,7 +34,7 @@ class DestructiveStatementsTest {
     private final VendorTrustStatement trust =
             new VendorTrustStatement("acme", 1, List.of(VendorKeys.generate().getPublic()));
 
-    private ResourceView signed(VendorTrustStatement statement) {
+    private ResourceView signed(AdminStatement statement) {
         return ResourceView.of(SignedAdminStatement.sign(statement, ada).toResource(), StateCommand.ANY_VERSION);
     }
 
@@ -52,6 +54,24 @@ class DestructiveStatementsTest {
         assertThat(harm(after, signed(trust))).isEmpty();
         assertThat(harm(after, signed(new VendorTrustStatement("acme", 2, List.of()))))
                 .hasSize(1);
+    }
+
+    @Test
+    void whoApprovesAHookIsShownItsDigestAndClients() {
+        TestCluster cluster = TestCluster.create();
+        List<String> crit = List.of(TestCluster.CRIT.toString());
+        HookStatement shop = HookStatement.none("shop").with(new HookStatement.File("a".repeat(64), 9), crit, 1);
+
+        assertThat(harm(cluster.state(), signed(shop)))
+                .singleElement()
+                .asString()
+                .contains("as root", "hook shop with SHA-256 " + "a".repeat(64) + " on crit");
+        cluster.put(signed(shop).toResource());
+        assertThat(harm(cluster.state(), signed(shop))).isEmpty();
+        assertThat(harm(cluster.state(), signed(shop.without(crit, 2))))
+                .singleElement()
+                .asString()
+                .contains("hook shop removed from crit");
     }
 
     @Test

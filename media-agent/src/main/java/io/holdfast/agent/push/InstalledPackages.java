@@ -3,6 +3,7 @@ package io.holdfast.agent.push;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.agent.files.TreeRemoval;
+import io.holdfast.agent.packages.HookStatement;
 import io.holdfast.agent.packages.MethodRollout;
 import io.holdfast.agent.packages.PackageFile;
 import io.holdfast.agent.packages.PackageManifest;
@@ -36,10 +37,11 @@ import org.slf4j.LoggerFactory;
  * of an older release reads this folder too, so its layout is fixed. Not thread-safe.
  *
  * <pre>
- * statements/vendor acme   the newest statement about each vendor and method
+ * statements/vendor acme   the newest statement about each vendor, method and hook
  * packages/SHA256/         a package, unpacked
  * installed/NAME           the digest of a method's package; for the agent, followed by the previous one
  * failed/SHA256            why this agent did not start
+ * hooks/NAME               see {@link PushedHooks}
  * </pre>
  */
 final class InstalledPackages {
@@ -123,6 +125,14 @@ final class InstalledPackages {
         return statement(Resource.Type.METHOD, method)
                 .map(signed -> (MethodRollout) signed.statement())
                 .orElse(MethodRollout.none(method));
+    }
+
+    List<HookStatement> hooks() {
+        return statements().stream()
+                .map(SignedAdminStatement::statement)
+                .filter(HookStatement.class::isInstance)
+                .map(HookStatement.class::cast)
+                .toList();
     }
 
     List<PublicKey> vendorKeys(String vendor) {

@@ -5,17 +5,21 @@ import io.holdfast.agent.files.TreeRemoval;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.method.MethodRegistry;
 import io.holdfast.agent.packages.AdminStatement;
+import io.holdfast.agent.packages.HookStatement;
 import io.holdfast.agent.packages.MethodRollout;
 import io.holdfast.agent.packages.PackageFile;
 import io.holdfast.agent.packages.PackageFileStore;
 import io.holdfast.agent.packages.PackageManifest;
 import io.holdfast.agent.packages.SignedAdminStatement;
+import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.proto.v1.PushReply;
 import io.holdfast.agent.proto.v1.PushRequest;
 import io.holdfast.agent.proto.v1.QueryReply;
 import io.holdfast.agent.proto.v1.QueryRequest;
 import io.holdfast.agent.proto.v1.SignedStatement;
 import io.holdfast.agent.push.InstalledPackages.Unpacked;
+import io.holdfast.chunk.StoreException;
+import io.holdfast.common.ErrorText;
 import io.holdfast.common.LogSanitizer;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Release;
@@ -43,7 +47,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The agent's side of the push protocol: reports method versions and receives packages. Nodes are not trusted: a package is
  * installed only if the newest administrator statement assigns exactly those bytes to this client, and a trusted vendor has signed
- * them. Thread-safe.
+ * them. A hook needs only the statement. Thread-safe.
  */
 public final class PackageReceiver {
     private static final Logger log = LoggerFactory.getLogger(PackageReceiver.class);
@@ -67,6 +71,7 @@ public final class PackageReceiver {
     private final String client;
     private final InstalledPackages installed;
     private final PackageFileStore incomingPackages;
+    private final PushedHooks hooks;
 
     /** The packages in use, by method name. */
     private final Map<String, Unpacked> activePackages = new HashMap<>();
@@ -86,6 +91,7 @@ public final class PackageReceiver {
         this.installed = new InstalledPackages(host.dataDir());
         this.incomingPackages = new PackageFileStore(
                 InstalledPackages.methodsDir(host.dataDir()).resolve("incoming"));
+        this.hooks = new PushedHooks(host.dataDir());
         if (!installed.statements().isEmpty()) {
             TreeRemoval.remove(PackageProgramMethod.scratchDir(host));
             reconcilePackages();
@@ -117,7 +123,16 @@ public final class PackageReceiver {
         } else {
             Optional.ofNullable(activePackages.get(name)).ifPresent(unpacked -> reply.setSha256(unpacked.sha256()));
         }
+        if (request.getListHooks()) {
+            for (HookStatement hook : installed.hooks()) {
+                if (hook.fileFor(client).isPresent() || hooks.hasReceipt(hook.name())) {
+                    reply.addHooks(
+                            hooks.describe(hook.name(), hook.fileFor(client).map(HookStatement.File::sha256)));
+                }
+            }
+        }
         return reply.setPlatform(PackageManifest.platform())
+                .setTakesHooks(true)
                 .setStatementsDigest(SignedAdminStatement.digest(installed.statements()))
                 .addAllInstalled(installed.methodNames())
                 .setRestarts(restarting)
@@ -154,7 +169,22 @@ public final class PackageReceiver {
         if (changed) {
             reconcilePackages();
         }
+        removeUnassignedHooks();
         return refused;
+    }
+
+    /** Runs at every query, which also finishes a removal that has failed or was interrupted. */
+    private void removeUnassignedHooks() {
+        for (HookStatement hook : installed.hooks()) {
+            if (hook.fileFor(client).isEmpty() && hooks.hasReceipt(hook.name())) {
+                try {
+                    hooks.remove(hook.name());
+                    log.info("Removed {}", hook.subject());
+                } catch (IOException e) {
+                    log.warn("Cannot remove {}: {}", hook.subject(), ErrorText.of(e));
+                }
+            }
+        }
     }
 
     private boolean applyStatement(SignedAdminStatement signed) throws GeneralSecurityException, IOException {
@@ -169,6 +199,12 @@ public final class PackageReceiver {
                 && stored.filter(h -> h.statement().millis() >= statement.millis())
                         .isPresent()) {
             throw new GeneralSecurityException("this agent knows a later statement");
+        }
+        if (statement instanceof HookStatement hook
+                && stored.filter(known -> hook.revives((HookStatement) known.statement(), client))
+                        .isPresent()) {
+            throw new GeneralSecurityException(
+                    "it brings back a file that was replaced or removed here. Add the hook again for this client");
         }
         if (stored.isEmpty() && installed.statements().size() >= MAX_STATEMENTS) {
             throw new GeneralSecurityException("this agent keeps no more statements");
@@ -185,6 +221,9 @@ public final class PackageReceiver {
 
     /** Receives one part of a package; after the last part, installs and acknowledges the package (protocol steps 3 to 5). */
     public synchronized PushReply push(PushRequest request) throws IOException {
+        if (!request.getHook().isEmpty()) {
+            return pushHook(request);
+        }
         String name = request.getMethod().getName();
         String title = LogSanitizer.of(name + " " + request.getMethod().getVersion(), 80);
         try {
@@ -208,6 +247,49 @@ public final class PackageReceiver {
             log.warn("Refused method {}: {}", title, e.getMessage());
             throw RpcErrors.refused("Refused method " + title + ": " + e.getMessage(), "");
         }
+    }
+
+    private PushReply pushHook(PushRequest request) {
+        String name = request.getHook();
+        try {
+            HookStatement hook =
+                    (HookStatement) requireSigned(Resource.Type.HOOK, name, "no administrator has added it");
+            HookStatement.File file = hook.fileFor(client)
+                    .filter(assigned -> assigned.sha256().equals(request.getSha256()))
+                    .orElseThrow(() -> rejection("no administrator has signed this file for this client"));
+            if (!hooks.has(name, file.sha256())) {
+                hooks.requireReplaceable(name);
+                long received = incomingPackages.receive(
+                        file.sha256(),
+                        file.bytes(),
+                        request.getOffset(),
+                        request.getArchive().toByteArray());
+                if (received < file.bytes()) {
+                    return PushReply.newBuilder().setReceived(received).build();
+                }
+                try {
+                    hooks.install(name, file.sha256(), incomingPackages.file(file.sha256()));
+                } finally {
+                    discardIncoming(file.sha256());
+                }
+                log.info("Installed {}, with SHA-256 {}", hook.subject(), file.sha256());
+            }
+            return PushReply.newBuilder()
+                    .setReceived(file.bytes())
+                    .setAcknowledged(true)
+                    .build();
+        } catch (StoreException.Corrupt e) {
+            throw RpcErrors.status(ErrorDetail.Code.CORRUPT, ErrorText.of(e), "");
+        } catch (GeneralSecurityException | IOException | IllegalArgumentException e) {
+            String refusal = "Refused hook " + LogSanitizer.of(name, 100) + ": " + ErrorText.of(e);
+            log.warn("{}", refusal);
+            throw RpcErrors.refused(refusal, "");
+        }
+    }
+
+    private void discardIncoming(String sha256) throws IOException {
+        Files.deleteIfExists(incomingPackages.file(sha256));
+        incomingPackages.retain(Set.of(), Instant.now(), Duration.ofDays(1));
     }
 
     /** Returns the package with this digest, or throws unless an administrator currently assigns it to this client. */
@@ -241,11 +323,11 @@ public final class PackageReceiver {
     }
 
     /** Verifies a stored statement again, since its signer may have been revoked in the meantime. */
-    private void requireSigned(Resource.Type type, String name, String missingMessage) throws GeneralSecurityException {
-        var _ = installed
-                .statement(type, name)
-                .orElseThrow(() -> rejection(missingMessage))
-                .verify(tls);
+    private AdminStatement requireSigned(Resource.Type type, String name, String missingMessage)
+            throws GeneralSecurityException {
+        SignedAdminStatement signed = installed.statement(type, name).orElseThrow(() -> rejection(missingMessage));
+        var _ = signed.verify(tls);
+        return signed.statement();
     }
 
     private static void requirePlatform(List<String> platforms) throws GeneralSecurityException {
@@ -273,8 +355,7 @@ public final class PackageReceiver {
             requirePlatform(manifest.platforms());
             fresh = installed.unpack(item.sha256(), file);
         } finally {
-            Files.deleteIfExists(incomingPackages.file(item.sha256()));
-            incomingPackages.retain(Set.of(), Instant.now(), Duration.ofDays(1));
+            discardIncoming(item.sha256());
         }
         List<Unpacked> packages = new ArrayList<>(List.of(fresh));
         if (name.equals(PackageManifest.AGENT_PACKAGE)) {

@@ -1,11 +1,13 @@
 package io.holdfast.node.api;
 
 import java.util.List;
+import java.util.Map;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The part of {@link NodeApi} for method packages and their installation on agents. Each node answers for itself and its site's
- * agents; nothing is forwarded. Administrators' signed statements are resources of the types {@code method} and {@code vendor}.
+ * The part of {@link NodeApi} for method packages and hooks, and their installation on agents. Each node answers for itself and its site's
+ * agents; nothing is forwarded. Administrators' signed statements are resources of the types {@code method}, {@code vendor} and {@code hook}.
  */
 public interface MethodApi {
     /**
@@ -15,6 +17,10 @@ public interface MethodApi {
      */
     @Route("GET /methods?name")
     Repository methods(@Nullable String name);
+
+    /** The hooks that this node has seen on the agents of its site. Empty unless it is the node that looks after them. */
+    @Route("GET /hooks")
+    List<HookMachine> hooks();
 
     /** A part of a package, from an offset on. */
     @Route("GET /methods/packages/{sha256}?offset=0")
@@ -53,6 +59,30 @@ public interface MethodApi {
             @Nullable String problem,
             Moment at,
             List<String> steps) {}
+
+    /**
+     * The last check of the hooks on one of a client's two machines.
+     *
+     * @param assigned the hooks that it was to have then, each with the epoch milliseconds at which its file was chosen
+     * @param hooks as of its last answer
+     * @param silence why it did not answer
+     */
+    record HookMachine(
+            UUID client,
+            boolean standIn,
+            Map<String, Long> assigned,
+            List<HookCheck> hooks,
+            @Nullable String silence,
+            Moment at) {}
+
+    /**
+     * A hook that a machine is to have, or still has.
+     *
+     * @param sha256 of its file there; null if it has none, or another that was placed by hand
+     * @param problem why it is not as signed
+     */
+    record HookCheck(
+            String hook, @Nullable String sha256, @Nullable String problem) {}
 
     /** An offset within the package that has this digest. */
     record PartAt(String sha256, long offset) {}

@@ -266,7 +266,7 @@ final class KeyRotateCommand extends ApiCommand {
                 : "Revoked, to be added again: %s\n".formatted(String.join(", ", result.revoked()));
         String voidedNote = result.voided().isEmpty()
                 ? ""
-                : "Void, since their signers are revoked: %s. Agents accept no such package until you trust the vendor, or add the method, again. See: holdfast method list\n"
+                : "Void, since their signers are revoked: %s. Agents accept no such package or hook until you trust the vendor, or add the method or hook, again. See: holdfast method list, holdfast hook list\n"
                         .formatted(String.join(", ", result.voided()));
         return "The keys are rotated. The next backup of %s is sent in full, with new keys.\n%s%s%s%s%sReplace your copies of mbr.json with a node's.\n"
                 .formatted(

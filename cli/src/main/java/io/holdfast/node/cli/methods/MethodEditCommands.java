@@ -2,14 +2,10 @@ package io.holdfast.node.cli.methods;
 
 import io.holdfast.agent.packages.MethodRollout;
 import io.holdfast.agent.packages.PackageFile;
-import io.holdfast.agent.packages.PackageFileStore;
 import io.holdfast.agent.packages.PackageManifest;
-import io.holdfast.node.api.ApiException;
-import io.holdfast.node.api.MethodApi;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.cli.support.ApiCommand;
 import io.holdfast.node.cli.support.CliException;
-import io.holdfast.node.cli.support.CliFormat;
 import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.ConfirmationOptions;
@@ -20,8 +16,6 @@ import io.holdfast.transport.join.JoinToken;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -96,7 +90,7 @@ final class MethodEditCommands {
             MethodRollout.Item item = new MethodRollout.Item(
                     manifest.version(), manifest.vendor(), manifest.platforms(), sha256, Files.size(path));
             MethodRollout rollout = planRollout(repository, repository.rolloutOrNone(manifest.name()), item);
-            List<String> lacking = upload(repository, path, item, output);
+            List<String> lacking = PackageUpload.toAllNodes(repository, path, item, output);
             String warningLines =
                     lacking.stream().map(line -> "! " + line + "\n").collect(Collectors.joining());
             output.printSaved(
@@ -160,54 +154,6 @@ final class MethodEditCommands {
             boolean replaces = before.current().isPresent() || BUILT_IN_METHODS.contains(name);
             return repository.stage(
                     rollout, version, Objects.requireNonNullElse(percent, replaces ? INITIAL_ROLLOUT_PERCENT : 100));
-        }
-
-        /**
-         * Uploads the package to every node, before the cluster state refers to it.
-         *
-         * @return a warning for each node that did not receive it
-         */
-        private static List<String> upload(
-                MethodStatementClient repository, Path path, MethodRollout.Item item, CommandOutput output)
-                throws IOException {
-            List<ClusterClient.NodeHealth> nodes = repository.packageNodes();
-            List<String> lacking = new ArrayList<>();
-            for (ClusterClient.NodeHealth node : nodes) {
-                String why = "it does not answer";
-                try (CommandOutput.Progress progress = output.progress()) {
-                    if (node.hasAnswered() || node.equals(nodes.getFirst())) {
-                        send(node, path, item, progress);
-                        continue;
-                    }
-                } catch (ApiException e) {
-                    if (node.equals(nodes.getFirst())) {
-                        throw e;
-                    }
-                    why = e.getMessage();
-                }
-                lacking.add("Node %s lacks the package (%s). It fetches it from another node when it can."
-                        .formatted(node.node().id(), why));
-            }
-            return lacking;
-        }
-
-        private static void send(
-                ClusterClient.NodeHealth node, Path path, MethodRollout.Item item, CommandOutput.Progress progress)
-                throws IOException {
-            String id = node.node().id();
-            long offset = 0;
-            while (offset < item.bytes()) {
-                progress.show(
-                        "To node %s: %s of %s".formatted(id, CliFormat.bytes(offset), CliFormat.bytes(item.bytes())));
-                String content = Base64.getEncoder().encodeToString(PackageFileStore.readPart(path, offset));
-                long next = node.api()
-                        .uploadPackage(new MethodApi.Part(item.sha256(), item.bytes(), offset, content))
-                        .bytes();
-                if (next <= offset) {
-                    throw ApiException.failed("Node " + id + " stopped accepting the package", "Repeat it");
-                }
-                offset = next;
-            }
         }
     }
 

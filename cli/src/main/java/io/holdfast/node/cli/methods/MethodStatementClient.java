@@ -1,10 +1,12 @@
 package io.holdfast.node.cli.methods;
 
 import io.holdfast.agent.packages.AdminStatement;
+import io.holdfast.agent.packages.HookStatement;
 import io.holdfast.agent.packages.MethodRollout;
 import io.holdfast.agent.packages.PackageManifest;
 import io.holdfast.agent.packages.SignedAdminStatement;
 import io.holdfast.agent.packages.VendorTrustStatement;
+import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
 import io.holdfast.node.cli.support.CliException;
@@ -22,10 +24,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
-import java.util.stream.Stream;
 
-/** Reads and signs the method repository's statements for commands. Trusts a node's data only where it is signed. */
+/** Reads and signs the statements about vendors, methods and hooks for commands. Trusts a node's data only where it is signed. */
 public final class MethodStatementClient {
+    private static final List<Resource.Type> TYPES =
+            List.of(Resource.Type.VENDOR, Resource.Type.METHOD, Resource.Type.HOOK);
+
     private final ClusterClient cluster;
     private final Map<String, Entry> entries = new TreeMap<>();
 
@@ -41,8 +45,8 @@ public final class MethodStatementClient {
     public MethodStatementClient(ClusterClient cluster) {
         this.cluster = cluster;
         cluster.identity().setRevocations(RevokeSupport.fetchRevocations(cluster));
-        for (Resource.Type type : List.of(Resource.Type.VENDOR, Resource.Type.METHOD)) {
-            for (ResourceView view : cluster.resources(type)) {
+        for (Resource.Type type : TYPES) {
+            for (ResourceView view : statementsOf(type)) {
                 SignedAdminStatement one = SignedAdminStatement.of(view.toResource());
                 Optional<String> signer = Optional.empty();
                 String problem = "";
@@ -53,6 +57,17 @@ public final class MethodStatementClient {
                 }
                 entries.put(one.statement().subject(), new Entry(one.statement(), view.version(), signer, problem));
             }
+        }
+    }
+
+    private List<ResourceView> statementsOf(Resource.Type type) {
+        try {
+            return cluster.resources(type);
+        } catch (ApiException e) {
+            if (type == Resource.Type.HOOK && e.kind() == ApiException.Kind.USAGE) {
+                return List.of(); // a node of 0.4 does not know the type, so there are none
+            }
+            throw e;
         }
     }
 
@@ -145,7 +160,7 @@ public final class MethodStatementClient {
     }
 
     /** Returns the current time, advanced if needed past that of the existing, validly signed statement. */
-    private Instant nextTimestamp(Resource.Type type, String name) {
+    Instant nextTimestamp(Resource.Type type, String name) {
         long previous = entry(type, name)
                 .filter(entry -> entry.signer().isPresent())
                 .map(entry -> entry.statement().millis())
@@ -153,7 +168,7 @@ public final class MethodStatementClient {
         return Instant.ofEpochMilli(Math.max(InstantSource.system().millis(), previous + 1));
     }
 
-    private <S extends AdminStatement> Saved<S> write(S statement) {
+    <S extends AdminStatement> Saved<S> write(S statement) {
         ResourceView view = ResourceView.of(
                 SignedAdminStatement.sign(statement, cluster.identity()).toResource(),
                 entry(statement.type(), statement.name()).map(Entry::version).orElse(0L));
@@ -169,15 +184,16 @@ public final class MethodStatementClient {
         }
     }
 
-    /** Names the trusted vendors, and then the offered methods, whose signature agents reject. */
+    /** Names the trusted vendors, and then the offered methods and hooks, whose signature agents reject. */
     public List<String> voidSubjects() {
-        return Stream.of(Resource.Type.VENDOR, Resource.Type.METHOD)
+        return TYPES.stream()
                 .flatMap(type -> entries(type).stream())
                 .filter(entry -> entry.signer().isEmpty())
                 .map(Entry::statement)
                 .filter(statement -> switch (statement) {
                     case VendorTrustStatement trust -> !trust.keys().isEmpty();
                     case MethodRollout rollout -> !rollout.versions().isEmpty();
+                    case HookStatement hook -> !hook.clients().isEmpty();
                 })
                 .map(AdminStatement::subject)
                 .toList();

@@ -1,5 +1,6 @@
 package io.holdfast.node.service.resources;
 
+import io.holdfast.agent.packages.HookStatement;
 import io.holdfast.agent.packages.SignedAdminStatement;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ForecastView;
@@ -33,6 +34,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -267,17 +269,42 @@ public final class DestructiveChanges {
         });
     }
 
-    /** Returns the vendors and methods whose signed statement changes. Re-signing the same statement does not count. */
+    /** Returns the vendors, methods and hooks whose signed statement changes. Re-signing the same statement does not count. */
     private List<String> changedStatements() {
-        return Stream.of(Resource.Type.VENDOR, Resource.Type.METHOD)
+        return Stream.of(Resource.Type.values())
+                .filter(Resource.Type::isStatement)
                 .flatMap(type -> after.state().resources(type).stream())
                 .map(VersionedResource::resource)
                 .filter(now -> before.state()
                         .resource(now.id())
                         .filter(was -> hasSameStatement(was.resource(), now))
                         .isEmpty())
-                .map(now -> now.type().word() + " " + now.name())
+                .map(now -> SignedAdminStatement.of(now).statement() instanceof HookStatement hook
+                        ? describeChange(hook)
+                        : now.type().word() + " " + now.name())
                 .toList();
+    }
+
+    /** Names the clients that get another file, with its whole digest, which an approver can compare with {@code sha256sum}. */
+    private String describeChange(HookStatement hook) {
+        HookStatement was = before.state()
+                .resource(Resource.Type.HOOK, hook.name())
+                .map(old ->
+                        (HookStatement) SignedAdminStatement.of(old.resource()).statement())
+                .orElse(HookStatement.none(hook.name()));
+        Map<String, List<String>> clients = new LinkedHashMap<>();
+        for (Client client : after.clients()) {
+            String id = client.id().toString();
+            if (!hook.assignment(id).equals(was.assignment(id))) {
+                String change = hook.fileFor(id)
+                        .map(file -> " with SHA-256 " + file.sha256() + " on ")
+                        .orElse(" removed from ");
+                clients.computeIfAbsent(change, _ -> new ArrayList<>()).add(client.name());
+            }
+        }
+        return clients.entrySet().stream()
+                .map(change -> change.getKey() + abbreviate(change.getValue()))
+                .collect(Collectors.joining(";", hook.subject(), ""));
     }
 
     private static boolean hasSameStatement(Resource was, Resource now) {

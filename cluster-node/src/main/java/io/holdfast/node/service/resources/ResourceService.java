@@ -271,7 +271,7 @@ public record ResourceService(
             if (resource.type() == Resource.Type.SIGN_ON) {
                 var _ = SsoConfig.of(resource.info());
             }
-            if (resource.type() == Resource.Type.METHOD || resource.type() == Resource.Type.VENDOR) {
+            if (resource.type().isStatement()) {
                 var _ = SignedAdminStatement.of(resource);
             }
             if (resource.type() == Resource.Type.INVITATION) {

@@ -4,18 +4,21 @@ import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import io.holdfast.standard.Resource;
 
-/** An administrator's statement about a vendor or a method. The newest one for a subject wins. Pure. */
-public sealed interface AdminStatement permits VendorTrustStatement, MethodRollout {
+/** An administrator's statement about a vendor, a method or a hook. The newest one for a subject wins. Pure. */
+public sealed interface AdminStatement permits VendorTrustStatement, MethodRollout, HookStatement {
     /** The maximum size of a statement's JSON. */
     int MAX_BYTES = 16 << 10;
 
-    /** Returns the name of the vendor or method. */
+    /** The same for a hook's statement, which lists clients. */
+    int MAX_HOOK_BYTES = 128 << 10;
+
+    /** Returns the name of the vendor, method or hook. */
     String name();
 
     /** Returns when the statement was issued, in epoch milliseconds. */
     long millis();
 
-    /** {@code VENDOR} or {@code METHOD}. */
+    /** {@code VENDOR}, {@code METHOD} or {@code HOOK}. */
     Resource.Type type();
 
     /** Returns the JSON form, which is what gets signed. */
@@ -35,7 +38,13 @@ public sealed interface AdminStatement permits VendorTrustStatement, MethodRollo
      * @throws FormatException naming the invalid key
      */
     static AdminStatement parse(String text) {
-        JsonView json = Json.parse(text, MAX_BYTES).view();
+        JsonView json = Json.parse(text, MAX_HOOK_BYTES).view();
+        if (json.has("hook")) {
+            return HookStatement.of(json);
+        }
+        if (text.length() > MAX_BYTES) {
+            throw json.refuse("at most " + MAX_BYTES + " characters");
+        }
         return json.has("method") ? MethodRollout.of(json) : VendorTrustStatement.of(json);
     }
 }

@@ -48,7 +48,8 @@ public record MethodRollout(
     private static final int RANK_BITS = 53;
 
     /** A package. Packages of the same version never share a platform. */
-    public record Item(Release version, String vendor, List<String> platforms, String sha256, long bytes) {}
+    public record Item(Release version, String vendor, List<String> platforms, String sha256, long bytes)
+            implements PackageFileStore.Content {}
 
     /**
      * A staged rollout of a version to some clients.

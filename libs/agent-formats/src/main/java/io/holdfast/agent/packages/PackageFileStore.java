@@ -29,6 +29,13 @@ public final class PackageFileStore {
 
     private final Path folder;
 
+    /** A package or a hook, as a statement names it. */
+    public interface Content {
+        String sha256();
+
+        long bytes();
+    }
+
     /** @param folder created when the first part arrives */
     public PackageFileStore(Path folder) {
         this.folder = folder;

@@ -37,7 +37,7 @@ public record SignedAdminStatement(AdminStatement statement, SignedStatement wir
 
     private static final String SIGNATURE_PURPOSE = "holdfast statement 1";
     private static final String SIGNED_KEY = "signed";
-    private static final int MAX_BYTES = AdminStatement.MAX_BYTES + (9 << 10);
+    private static final int MAX_BYTES = AdminStatement.MAX_HOOK_BYTES + (9 << 10);
 
     /** Rejects future-dated statements, which would override every statement issued until that date. */
     private static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(10);

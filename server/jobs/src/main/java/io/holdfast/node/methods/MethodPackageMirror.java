@@ -1,6 +1,5 @@
 package io.holdfast.node.methods;
 
-import io.holdfast.agent.packages.MethodRollout;
 import io.holdfast.agent.packages.PackageFileStore;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.MethodApi;
@@ -50,19 +49,19 @@ final class MethodPackageMirror {
      *
      * @return whether all packages are now present
      */
-    boolean synchronize(List<MethodRollout.Item> referenced) throws IOException {
+    boolean synchronize(List<? extends PackageFileStore.Content> referenced) throws IOException {
         Instant now = clock.instant();
         if (Duration.between(lastVerified, now).abs().compareTo(VERIFY_INTERVAL) > 0) {
             lastVerified = now;
             Set<String> digests =
-                    referenced.stream().map(MethodRollout.Item::sha256).collect(Collectors.toSet());
+                    referenced.stream().map(PackageFileStore.Content::sha256).collect(Collectors.toSet());
             fileStore.retain(digests, now, UNREFERENCED_TTL);
             for (String sha256 : digests) {
                 verify(sha256);
             }
         }
         boolean complete = true;
-        for (MethodRollout.Item item : referenced) {
+        for (PackageFileStore.Content item : referenced) {
             complete &= getOrFetch(item).isPresent();
         }
         return complete;
@@ -76,7 +75,7 @@ final class MethodPackageMirror {
     }
 
     /** Returns a package's file, fetching it if necessary; empty if no reachable node has it. */
-    Optional<Path> getOrFetch(MethodRollout.Item item) {
+    Optional<Path> getOrFetch(PackageFileStore.Content item) {
         if (!fileStore.has(item.sha256())) {
             for (MethodApi node : otherNodes.get()) {
                 if (fetch(node, item)) {
@@ -87,7 +86,7 @@ final class MethodPackageMirror {
         return Optional.of(item.sha256()).filter(fileStore::has).map(fileStore::file);
     }
 
-    private boolean fetch(MethodApi node, MethodRollout.Item item) {
+    private boolean fetch(MethodApi node, PackageFileStore.Content item) {
         try {
             long offset = fileStore.receive(item.sha256(), item.bytes(), 0, new byte[0]);
             while (offset < item.bytes()) {

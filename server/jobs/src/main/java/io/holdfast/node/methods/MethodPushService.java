@@ -1,16 +1,11 @@
 package io.holdfast.node.methods;
 
 import io.grpc.Context;
-import io.holdfast.agent.packages.MethodRollout;
 import io.holdfast.agent.packages.PackageFileStore;
 import io.holdfast.agent.packages.PackageManifest;
+import io.holdfast.agent.packages.SignedAdminStatement;
 import io.holdfast.agent.proto.v1.LogLine;
-import io.holdfast.agent.proto.v1.PushReply;
-import io.holdfast.agent.proto.v1.PushRequest;
-import io.holdfast.agent.proto.v1.QueryReply;
-import io.holdfast.agent.proto.v1.QueryRequest;
 import io.holdfast.chunk.StoreException;
-import io.holdfast.chunk.proto.v2.Part;
 import io.holdfast.common.ErrorText;
 import io.holdfast.common.LogSanitizer;
 import io.holdfast.node.api.ApiException;
@@ -69,7 +64,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Pushes methods to agents: before each job, on request, and automatically. One node per site checks all its site's agents hourly
+ * Pushes methods and hooks to agents: before each job, on request, and automatically. One node per site checks all its site's agents hourly
  * and when a statement or client changes, so DR stand-ins have their methods before a disaster. Without statements, no agent is
  * contacted. Thread-safe.
  */
@@ -77,13 +72,8 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
     private static final Logger LOG = LoggerFactory.getLogger(MethodPushService.class);
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(2);
     private static final Duration IDLE_POLL_INTERVAL = Duration.ofSeconds(30);
-    private static final Duration CHECK_INTERVAL = Duration.ofHours(1);
-    private static final Duration RETRY_DELAY = Duration.ofMinutes(1);
-    private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(30);
-
-    /** Long, because the agent unpacks up to 1 GB when it receives the last part. */
-    private static final Duration INSTALL_TIMEOUT = Duration.ofMinutes(2);
-
+    static final Duration CHECK_INTERVAL = Duration.ofHours(1);
+    static final Duration RETRY_DELAY = Duration.ofMinutes(1);
     private static final int MAX_CONCURRENT_CHECKS = 16;
 
     /** The other nodes, as this one sees them now. */
@@ -113,6 +103,9 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
     private final Peers peers;
     private final InstantSource clock;
     private final MethodPackageMirror mirror;
+    private final HookDeliveries hooks;
+    private final Set<UUID> hookVisitsInProgress = ConcurrentHashMap.newKeySet();
+    private final Semaphore hookPermits = new Semaphore(MAX_CONCURRENT_CHECKS, true);
     private final Map<UUID, LastRound> lastRoundByClient = new ConcurrentHashMap<>();
     private final Set<UUID> clientsInProgress = ConcurrentHashMap.newKeySet();
     private final Map<Key, Check> checks = new ConcurrentHashMap<>();
@@ -137,6 +130,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
         this.peers = peers;
         this.clock = clock;
         this.mirror = new MethodPackageMirror(config.data().resolve(mbr.methodFolder()), peers::otherNodes, clock);
+        this.hooks = new HookDeliveries(rpcClients, mirror, clock);
     }
 
     /** Returns the built-in methods and those that can be pushed to an agent. */
@@ -176,25 +170,30 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
                 .toList();
     }
 
+    /** Returns the hooks that agents of this site refuse, sorted by hook and client. Each check's method is a hook's name. */
+    public List<Check> hookFailures() {
+        StateQueries queries = StateQueries.of(clusterState.get());
+        return hooks().stream()
+                .flatMap(machine -> machine.hooks().stream()
+                        .filter(check -> check.problem() != null && machine.silence() == null)
+                        .flatMap(check -> queries.client(machine.client()).stream()
+                                .map(client -> new Check(
+                                        client.name(),
+                                        site.word(),
+                                        check.hook(),
+                                        null,
+                                        check.problem(),
+                                        machine.at(),
+                                        List.of()))))
+                .sorted(Comparator.comparing(Check::method).thenComparing(Check::client))
+                .toList();
+    }
+
     // Pushing to one agent
 
     private MethodPusher.Result push(Client client, Endpoint address, String method, MethodStatements statements)
             throws InterruptedException {
-        MethodPusher.Agent agent = new MethodPusher.Agent() {
-            @Override
-            public QueryReply query(QueryRequest.Builder request) {
-                return rpcClients
-                        .agent(address, client.id(), QUERY_TIMEOUT)
-                        .query(request.setContext(rpcClients.context()).build());
-            }
-
-            @Override
-            public PushReply push(PushRequest.Builder request) {
-                return rpcClients
-                        .agent(address, client.id(), INSTALL_TIMEOUT)
-                        .push(request.setContext(rpcClients.context()).build());
-            }
-        };
+        PushConnection.Agent agent = PushConnection.Agent.at(rpcClients, address, client.id());
         // One push per client at a time: a second would send the same bytes, or find the agent
         // restarting.
         Lock lock = locksByClient.computeIfAbsent(client.id(), _ -> new ReentrantLock());
@@ -288,7 +287,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
     // Before a job
 
     /**
-     * Pushes a job's methods. If an upgrade fails, the job uses the installed version. If the job has several sources, a
+     * Pushes a job's methods and its client's hooks. If an upgrade fails, the job uses the installed version. If the job has several sources, a
      * missing method fails only its own source.
      */
     @Override
@@ -297,7 +296,10 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
         StateQueries queries = StateQueries.of(clusterState.get());
         Optional<Client> client =
                 queries.client(job.client()).filter(c -> !c.view().isDevice());
-        if (statements.all().isEmpty() || client.isEmpty()) {
+        if (client.isPresent() && !statements.hookDates(job.client()).isEmpty()) {
+            prepareHooks(client.get(), JobPlanner.agentOf(queries, job), statements, log);
+        }
+        if (statements.aboutMethods().isEmpty() || client.isEmpty()) {
             return;
         }
         Identifier own = job.clientEnd();
@@ -323,6 +325,18 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
         }
     }
 
+    private void prepareHooks(Client client, Endpoint address, MethodStatements statements, Consumer<LogLine> log) {
+        try {
+            for (HookCheck check : hooks.push(client, address, statements)) {
+                if (check.problem() != null) {
+                    log.accept(line(LogLine.Level.WARNING, "Hook " + check.hook() + ": " + check.problem()));
+                }
+            }
+        } catch (RemoteException e) {
+            log.accept(line(LogLine.Level.INFO, "The hooks were not checked: " + e.getMessage()));
+        }
+    }
+
     private static LogLine line(LogLine.Level level, String message) {
         return LogLine.newBuilder().setLevel(level).setMessage(message).build();
     }
@@ -337,6 +351,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
                     () -> mirror.synchronize(
                             MethodStatements.from(clusterState.get()).packages()));
             runPeriodically(backoff, this::checkDueAgents);
+            runPeriodically(backoff, this::deliverDueHooks);
         }
     }
 
@@ -361,7 +376,7 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
     List<Future<?>> checkDueAgents() {
         ClusterState state = clusterState.get();
         MethodStatements statements = MethodStatements.from(state);
-        if (statements.all().isEmpty() || !peers.managesAgents()) {
+        if (statements.aboutMethods().isEmpty() || !peers.managesAgents()) {
             // Recheck all agents when this node becomes responsible again.
             lastRoundByClient.clear();
             failures.clear();
@@ -369,16 +384,16 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
         }
         lastRoundByClient.keySet().removeIf(id -> state.resource(id).isEmpty());
         StateQueries queries = StateQueries.of(state);
+        String digest = SignedAdminStatement.digest(statements.aboutMethods());
         List<Future<?>> begun = new ArrayList<>();
         for (Client client : queries.clients()) {
-            long version = state.resource(client.id()).orElseThrow().version();
+            long version = versionOf(client, state);
             LastRound last = lastRoundByClient.get(client.id());
             boolean due = last == null
-                    || !last.digest().equals(statements.digest())
+                    || !last.digest().equals(digest)
                     || last.clientVersion() != version
                     || last.isDue(clock.instant());
-            Optional<Endpoint> address =
-                    agentAddress(client).filter(_ -> due && !client.view().retired());
+            Optional<Endpoint> address = activeAgentAddress(client).filter(_ -> due);
             if (address.isPresent() && clientsInProgress.add(client.id())) {
                 begun.add(executor.submit(() -> checkAgent(client, address.get(), version)));
             }
@@ -386,12 +401,69 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
         return List.copyOf(begun);
     }
 
+    /**
+     * Starts a visit of each agent whose hooks are due, and returns the started visits. They have a schedule of their own, since a
+     * command waits for them. Agents without hooks come last: they only learn the statements, which makes them refuse older ones.
+     */
+    List<Future<?>> deliverDueHooks() {
+        ClusterState state = clusterState.get();
+        MethodStatements statements = MethodStatements.from(state);
+        if (statements.hooks().isEmpty() || !peers.managesAgents()) {
+            hooks.forget(_ -> true);
+            return List.of();
+        }
+        StateQueries queries = StateQueries.of(state);
+        hooks.forget(id -> queries.client(id).flatMap(this::activeAgentAddress).isEmpty());
+        List<Client> due = queries.clients().stream()
+                .filter(client -> hooks.isDue(client.id(), versionOf(client, state), statements))
+                .sorted(Comparator.comparing(
+                        client -> statements.hookDates(client.id()).isEmpty()))
+                .toList();
+        List<Future<?>> begun = new ArrayList<>();
+        for (Client client : due) {
+            Optional<Endpoint> address = activeAgentAddress(client);
+            if (address.isPresent() && hookVisitsInProgress.add(client.id())) {
+                begun.add(executor.submit(() -> deliverHooks(client, address.get(), versionOf(client, state))));
+            }
+        }
+        return List.copyOf(begun);
+    }
+
+    private void deliverHooks(Client client, Endpoint address, long version) {
+        try {
+            hookPermits.acquire();
+            try {
+                hooks.visit(client, version, address, usesStandIn(client), MethodStatements.from(clusterState.get()));
+            } finally {
+                hookPermits.release();
+            }
+        } catch (InterruptedException e) {
+            // The service was closed.
+        } catch (RuntimeException e) {
+            LOG.warn("Client {} could not be queried for its hooks: {}", client.name(), e.toString());
+        } finally {
+            hookVisitsInProgress.remove(client.id());
+        }
+    }
+
+    private static long versionOf(Client client, ClusterState state) {
+        return state.resource(client.id()).orElseThrow().version();
+    }
+
+    private Optional<Endpoint> activeAgentAddress(Client client) {
+        return agentAddress(client).filter(_ -> !client.view().retired());
+    }
+
     /** Returns the address of a client's agent at this site; empty for devices, which take no packages. */
     private Optional<Endpoint> agentAddress(Client client) {
-        boolean standIn =
-                site == Site.DR && !StateQueries.of(clusterState.get()).isSurvivor(client);
-        return (standIn ? client.view().drAddress() : Optional.of(client.view().address()))
+        return (usesStandIn(client)
+                        ? client.view().drAddress()
+                        : Optional.of(client.view().address()))
                 .filter(_ -> site != Site.WITNESS && !client.view().isDevice());
+    }
+
+    private boolean usesStandIn(Client client) {
+        return site == Site.DR && !StateQueries.of(clusterState.get()).isSurvivor(client);
     }
 
     private void checkAgent(Client client, Endpoint address, long version) {
@@ -400,11 +472,10 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
             try {
                 MethodStatements statements =
                         MethodStatements.from(clusterState.get()); // reread: the wait may have been long
-                lastRoundByClient.put(
-                        client.id(), new LastRound(statements.digest(), version, clock.instant(), RETRY_DELAY));
+                String digest = SignedAdminStatement.digest(statements.aboutMethods());
+                lastRoundByClient.put(client.id(), new LastRound(digest, version, clock.instant(), RETRY_DELAY));
                 if (pushAll(client, address, statements).values().stream().noneMatch(MethodPusher.Result::retryable)) {
-                    lastRoundByClient.put(
-                            client.id(), new LastRound(statements.digest(), version, clock.instant(), CHECK_INTERVAL));
+                    lastRoundByClient.put(client.id(), new LastRound(digest, version, clock.instant(), CHECK_INTERVAL));
                 }
             } finally {
                 checkPermits.release();
@@ -431,13 +502,18 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
                 node,
                 repositoryLocation,
                 MethodStatements.from(queries.state()).packages().stream()
-                        .map(MethodRollout.Item::sha256)
+                        .map(PackageFileStore.Content::sha256)
                         .filter(mirror.fileStore()::has)
                         .toList(),
                 checks.values().stream()
                         .filter(c ->
                                 name == null ? c.problem() != null : c.method().equals(name))
                         .toList());
+    }
+
+    @Override
+    public List<HookMachine> hooks() {
+        return hooks.machines();
     }
 
     @Override

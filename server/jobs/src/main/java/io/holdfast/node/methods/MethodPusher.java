@@ -1,13 +1,8 @@
 package io.holdfast.node.methods;
 
-import com.google.common.collect.Lists;
-import com.google.protobuf.ByteString;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.agent.packages.MethodRollout;
-import io.holdfast.agent.packages.PackageFileStore;
-import io.holdfast.agent.packages.SignedAdminStatement;
-import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.proto.v1.Method;
 import io.holdfast.agent.proto.v1.PushReply;
 import io.holdfast.agent.proto.v1.PushRequest;
@@ -42,13 +37,6 @@ final class MethodPusher {
     private static final int MAX_INSTALLED_PACKAGES = 100;
     static final String STOPPED_MESSAGE = "The push was stopped: its job has ended, or the method has changed";
 
-    /** The two calls of the protocol, to one agent. Both throw {@link StatusRuntimeException}. */
-    interface Agent {
-        QueryReply query(QueryRequest.Builder request);
-
-        PushReply push(PushRequest.Builder request);
-    }
-
     /**
      * The outcome of a run.
      *
@@ -64,19 +52,19 @@ final class MethodPusher {
             List<String> steps,
             List<String> installed) {}
 
-    private final Agent agent;
+    private final PushConnection.Agent agent;
+    private final PushConnection connection;
     private final String client;
     private final MethodStatements statements;
     private final MethodRollout rollout;
     private final MethodPackageMirror mirror;
     private final BooleanSupplier stillWanted;
     private final List<String> steps = new ArrayList<>();
-    private final List<String> statementRejections = new ArrayList<>();
     private QueryReply lastReply = QueryReply.getDefaultInstance();
 
     /** @param stillWanted checked before each part and each wait; the run ends when it returns false */
     MethodPusher(
-            Agent agent,
+            PushConnection.Agent agent,
             UUID client,
             String method,
             MethodStatements statements,
@@ -84,6 +72,7 @@ final class MethodPusher {
             BooleanSupplier stillWanted) {
         this.stillWanted = stillWanted;
         this.agent = agent;
+        this.connection = new PushConnection(agent, mirror);
         this.client = client.toString();
         this.statements = statements;
         this.rollout = statements.rollout(method);
@@ -103,7 +92,7 @@ final class MethodPusher {
             RemoteException error = AgentReportTruncator.wrapError(e);
             return result(
                     Optional.of(statementRejection().orElse(String.valueOf(error.getMessage()))),
-                    !(error instanceof RemoteException.Refused no) || no.code() == ErrorDetail.Code.CORRUPT);
+                    PushConnection.isTransient(error));
         } catch (IOException e) {
             return result(Optional.of("The node cannot read the package: " + ErrorText.of(e)), true);
         }
@@ -111,15 +100,10 @@ final class MethodPusher {
 
     /** Returns why the agent rejected an administrator's statement about this method or its vendors. */
     private Optional<String> statementRejection() {
-        List<String> subjects = Stream.concat(
+        return connection.statementRejection(Stream.concat(
                         Stream.of(rollout.subject()),
                         rollout.packages().stream().map(p -> "vendor " + p.vendor()))
-                .toList();
-        return statementRejections.stream()
-                .filter(why ->
-                        subjects.stream().map(SignedAdminStatement::subjectTag).anyMatch(why::contains))
-                .findFirst()
-                .map(AgentReportTruncator::quoted);
+                .toList());
     }
 
     private Optional<String> installedVersion() {
@@ -147,20 +131,8 @@ final class MethodPusher {
         return result(Optional.of(problem), false);
     }
 
-    /** Queries the agent, and sends the statements if its digest differs. They may make it remove a package. */
     private void queryAgent() throws InterruptedException {
-        lastReply = agent.query(newQuery());
-        if (!lastReply.getPlatform().isEmpty()
-                && !lastReply.getStatementsDigest().equals(statements.digest())) {
-            for (List<SignedAdminStatement> some :
-                    Lists.partition(statements.all(), SignedAdminStatement.MAX_PER_REQUEST)) {
-                lastReply = agent.query(newQuery().addAllStatements(Lists.transform(some, SignedAdminStatement::wire)));
-                lastReply.getRefusedList().stream()
-                        .limit(some.size())
-                        .map(AgentReportTruncator::truncateLine)
-                        .forEach(statementRejections::add);
-            }
-        }
+        lastReply = connection.query(newQuery().build(), statements);
         awaitRestart(lastReply.getRestarts());
     }
 
@@ -235,26 +207,9 @@ final class MethodPusher {
     }
 
     private PushReply send(MethodRollout.Item item, Path file) throws IOException {
-        PushReply reply = PushReply.getDefaultInstance();
-        long parts = Math.ceilDiv(item.bytes(), PackageFileStore.PART_BYTES);
-        try {
-            for (long left = parts + 2; left > 0 && !reply.getAcknowledged(); left--) {
-                checkNotCancelled();
-                long offset = Math.clamp(reply.getReceived(), 0, item.bytes());
-                reply = agent.push(PushRequest.newBuilder()
-                        .setMethod(Method.newBuilder()
-                                .setName(rollout.name())
-                                .setVersion(item.version().toString()))
-                        .setSha256(item.sha256())
-                        .setOffset(offset)
-                        .setArchive(ByteString.copyFrom(PackageFileStore.readPart(file, offset))));
-            }
-        } catch (StatusRuntimeException e) {
-            if (e.getStatus().getCode() == Status.Code.DATA_LOSS) {
-                mirror.verify(item.sha256());
-            }
-            throw e;
-        }
-        return reply;
+        Method.Builder method = Method.newBuilder()
+                .setName(rollout.name())
+                .setVersion(item.version().toString());
+        return connection.send(PushRequest.newBuilder().setMethod(method).build(), item, file, this::checkNotCancelled);
     }
 }

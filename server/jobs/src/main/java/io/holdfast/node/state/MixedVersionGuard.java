@@ -3,6 +3,7 @@ package io.holdfast.node.state;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Release;
+import io.holdfast.standard.Resource;
 import io.holdfast.standard.UndoCopy;
 import java.util.Map;
 import java.util.Optional;
@@ -35,6 +36,9 @@ public final class MixedVersionGuard {
         if (command instanceof StateCommand.JobOpened job && job.level().equals(UndoCopy.LEVEL)) {
             // A leader of 0.4 would restore an undo copy as the client's newest backup.
             requireRelease(V0_5, "the undo copy");
+        }
+        if (command instanceof StateCommand.PutResource put && put.resource().type() == Resource.Type.HOOK) {
+            requireRelease(V0_5, "hook " + put.resource().name());
         }
     }
 

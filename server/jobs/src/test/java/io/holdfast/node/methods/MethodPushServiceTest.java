@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.grpc.Context;
+import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
+import io.holdfast.agent.packages.HookStatement;
 import io.holdfast.agent.packages.MethodRollout;
 import io.holdfast.agent.packages.SignedAdminStatement;
+import io.holdfast.agent.proto.v1.InstalledHook;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.MediaAgentGrpc;
 import io.holdfast.agent.proto.v1.PushReply;
@@ -72,6 +75,7 @@ class MethodPushServiceTest implements MethodPushService.Peers {
             QueryReply.newBuilder().setPlatform("aix-ppc").build();
     private volatile Instant now = Instant.now();
     private final AtomicInteger parts = new AtomicInteger();
+    private final AtomicInteger statementsSent = new AtomicInteger();
     private final Semaphore installs = new Semaphore(0);
     private volatile Consumer<StreamObserver<PushReply>> atPush = this::install;
     private boolean looksAfterAgents = true;
@@ -96,6 +100,7 @@ class MethodPushServiceTest implements MethodPushService.Peers {
                 .service(new MediaAgentGrpc.MediaAgentImplBase() {
                     @Override
                     public void query(QueryRequest request, StreamObserver<QueryReply> reply) {
+                        statementsSent.addAndGet(request.getStatementsCount());
                         reply.onNext(has);
                         reply.onCompleted();
                     }
@@ -181,6 +186,62 @@ class MethodPushServiceTest implements MethodPushService.Peers {
         service.start(new IdleBackoff(System::nanoTime, Timing.REAL));
         installs.acquire();
         assertThat(has.getVersion()).isEqualTo("1.0");
+    }
+
+    private void addHook() {
+        HookStatement shop = HookStatement.none("shop")
+                .with(new HookStatement.File(JoinToken.digest("x"), 1), List.of(TestCluster.CRIT.toString()), 1);
+        cluster.put(SignedAdminStatement.sign(shop, PKI.of("operator", "ada")).toResource());
+    }
+
+    private MethodApi.HookMachine hooksAfter(Duration time) throws Exception {
+        now = now.plus(time);
+        for (Future<?> visit : service.deliverDueHooks()) {
+            visit.get();
+        }
+        return service.hooks().stream()
+                .filter(machine -> machine.client().equals(TestCluster.CRIT))
+                .findFirst()
+                .orElseThrow();
+    }
+
+    @Test
+    void anAgentThatTakesNoHooksIsSentNoneAndIsNamed() throws Exception {
+        has = has.toBuilder()
+                .setStatementsDigest(SignedAdminStatement.digest(
+                        MethodStatements.from(cluster.state()).all()))
+                .build();
+        addHook();
+
+        hooksAfter(Duration.ZERO);
+
+        assertThat(statementsSent).hasValue(0);
+        assertThat(parts).hasValue(0);
+        assertThat(service.hookFailures()).singleElement().asString().contains("shop", "too old to take hooks");
+    }
+
+    @Test
+    void aHookThatCouldNotBePushedIsTriedAgainSoonAndThenLeftAlone() throws Exception {
+        has = has.toBuilder().setTakesHooks(true).build();
+        atPush = reply -> reply.onError(Status.UNAVAILABLE.asRuntimeException());
+        addHook();
+        assertThat(hooksAfter(Duration.ZERO).silence()).isNotNull();
+        assertThat(service.hookFailures()).isEmpty();
+
+        atPush = reply -> {
+            has = has.toBuilder()
+                    .addHooks(InstalledHook.newBuilder().setName("shop").setSha256(JoinToken.digest("x")))
+                    .build();
+            install(reply);
+        };
+        assertThat(hooksAfter(Duration.ofSeconds(2)).hooks())
+                .containsExactly(new MethodApi.HookCheck("shop", JoinToken.digest("x"), null));
+
+        has = has.toBuilder().clearHooks().build();
+        hooksAfter(Duration.ofMinutes(59));
+        assertThat(installs.drainPermits()).isOne();
+        service.prepare(backup("/srv"), log::add);
+        assertThat(installs.drainPermits()).isOne();
     }
 
     @Test

@@ -44,7 +44,7 @@ class MethodPusherTest {
     }
 
     private MethodPusher.Result run() throws InterruptedException {
-        MethodPusher.Agent agent = new MethodPusher.Agent() {
+        PushConnection.Agent agent = new PushConnection.Agent() {
             @Override
             public QueryReply query(QueryRequest.Builder request) {
                 calls.add("ask");
@@ -59,7 +59,7 @@ class MethodPusherTest {
             }
         };
         MethodRollout rollout = MethodRollout.none("tar").withPackage(ITEM).withStagedVersion(ONE, 100, List.of());
-        MethodStatements said = new MethodStatements(List.of(), Map.of("tar", rollout), "");
+        MethodStatements said = new MethodStatements(List.of(), Map.of("tar", rollout), List.of());
         return new MethodPusher(
                         agent,
                         new UUID(1, 1),

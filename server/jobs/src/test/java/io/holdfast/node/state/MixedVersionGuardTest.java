@@ -4,12 +4,25 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.Resource;
 import io.holdfast.standard.UndoCopy;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class MixedVersionGuardTest {
+    @Test
+    void aHookWaitsForTheLastNode() {
+        Resource hook =
+                new Resource(new UUID(7, 7), "", "", "shop", Resource.Type.HOOK, Map.of(), Optional.empty(), Map.of());
+        StateCommand put = new StateCommand.PutResource(hook, StateCommand.MUST_NOT_EXIST);
+
+        assertThatThrownBy(() -> new MixedVersionGuard(() -> Map.of("d1", "0.4.0")).requireSupported(put))
+                .hasMessageContaining("hook shop: it needs 0.5 on every node");
+        new MixedVersionGuard(() -> Map.of("d1", "0.5")).requireSupported(put);
+    }
+
     @Test
     void anUndoCopyWaitsForTheLastNode() {
         UUID id = new UUID(7, 7);
