@@ -17,7 +17,7 @@ public enum EndReason {
     TARGET_IN_USE,
     /** A restore has written nothing, because what it would replace has no undo copy yet. */
     UNSAVED,
-    /** A restore was refused only because a server runs in its target folder: every other check has passed. */
+    /** A restore was refused because a server runs in its target folder. In a dry run, every other check has passed. */
     SERVER_RUNS,
     /** A restore was refused because the server that would load the dump does not answer. What only it can tell is unchecked. */
     SERVER_DOWN,

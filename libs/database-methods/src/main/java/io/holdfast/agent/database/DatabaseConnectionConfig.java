@@ -50,6 +50,8 @@ final class DatabaseConnectionConfig {
             "run-as",
             "logs",
             "data-directory",
+            "config-file",
+            "keep-settings",
             "scratch",
             "scratch-server");
 
@@ -156,7 +158,7 @@ final class DatabaseConnectionConfig {
         return host.isEmpty() || isThisMachine(host.get()) ? Optional.empty() : host;
     }
 
-    private static boolean isThisMachine(String host) throws IOException {
+    static boolean isThisMachine(String host) throws IOException {
         try {
             for (InetAddress address : InetAddress.getAllByName(host)) {
                 if (!address.isLoopbackAddress() && NetworkInterface.getByInetAddress(address) == null) {

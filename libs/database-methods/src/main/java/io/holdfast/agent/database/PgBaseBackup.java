@@ -64,7 +64,7 @@ final class PgBaseBackup {
         dump.addNote(PgDumpArchive.SERVER_VERSION_KEY, postgres.version().toString());
         PgServerFolder.note(name, postgres, dump);
         PgRestoredConfig.reportRestore(postgres, monitor);
-        PgExternalConfigFiles.backUp(postgres, dump);
+        PgStoredConfig.backUp(postgres, dump);
         PgDatabaseCheck.recordLocales(postgres, dump);
         PitrLogs.Clock clock = () -> postgres.sql(monitor, "SELECT floor(extract(epoch FROM clock_timestamp()))");
         if (slot.isPresent()) {

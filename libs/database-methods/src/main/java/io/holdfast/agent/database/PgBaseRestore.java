@@ -59,6 +59,7 @@ final class PgBaseRestore {
         checkFolders();
         checkPrograms();
         checkWal();
+        checkSpaceWithWal(0);
         if (stored.dryRun()) {
             return summary("The server", lastTransaction());
         }
@@ -67,7 +68,7 @@ final class PgBaseRestore {
             replay(goal);
             openDatabases(goal);
             syncAll();
-            String next = unloggedTablesNote() + configure(goal, PgRestoredConfig.Role.COPY);
+            String next = unloggedTablesNote() + configure(goal, Optional.empty());
             undo.commit();
             return summary("The server", lastTransaction()) + ", and stopped" + next;
         }
@@ -129,6 +130,30 @@ final class PgBaseRestore {
         FreeSpaceCheck.require(tablespaceDisk, isOneDisk ? 0 : tablespaceBytes, stored.monitor());
     }
 
+    /**
+     * Refuses unless the WAL that {@link #checkWal} has found fits too.
+     *
+     * @param freedBytes what the folder has now, and loses first
+     */
+    void checkSpaceWithWal(long freedBytes) throws IOException {
+        long walBytes = logs.flatMap(PgWalScan::target)
+                .map(target -> target.end() - backupStart)
+                .orElse(0L);
+        if (walBytes > 0) {
+            FreeSpaceCheck.require(
+                    nearestExisting(folder.path()), base.size(archiveName) + walBytes - freedBytes, stored.monitor());
+        }
+    }
+
+    /** Refuses unless the WAL of {@link #scanAfter} fits. */
+    void checkSpaceToAppend(PgWalScan scan) throws IOException {
+        FreeSpaceCheck.require(
+                folder.path(),
+                scan.target().orElseThrow().end()
+                        - scan.backupEnd().orElseThrow().to(),
+                stored.monitor());
+    }
+
     Optional<PgVersion> notedVersion() {
         return base.note(PgDumpArchive.SERVER_VERSION_KEY).flatMap(PgVersion::find);
     }
@@ -138,7 +163,12 @@ final class PgBaseRestore {
         Optional<PgVersion> noted = notedVersion();
         if (noted.isPresent()) {
             var _ = PgRecovery.serverProgram(folder.server(), noted.get(), stored.monitor());
+            for (String name : List.of("pg_ctl", "pg_controldata", "pg_isready")) {
+                var _ = PgProgramLocator.best(folder.server(), name, noted.get())
+                        .executable();
+            }
         }
+        var _ = tar().executable();
         refuseUnlessSkipped(
                 PgDatabaseCheck.missingLocales(folder, base).stream()
                         .map(locale -> "A database needs the locale %s, which this machine lacks".formatted(locale))
@@ -146,12 +176,13 @@ final class PgBaseRestore {
                 "Install the locale");
     }
 
+    private static Path nearestExisting(Path path) {
+        return Files.exists(path) ? path : nearestExisting(Objects.requireNonNull(path.getParent()));
+    }
+
     /** @return the folder, or the nearest one above it that exists */
     private Path requireNewFolder(Path path) throws IOException {
-        Path existing = path;
-        while (!Files.exists(existing)) {
-            existing = Objects.requireNonNull(existing.getParent());
-        }
+        Path existing = nearestExisting(path);
         if (!Files.isDirectory(existing)) {
             throw JobFailed.refusal(existing + " is not a folder; nothing was restored. Name a new one");
         }
@@ -170,6 +201,13 @@ final class PgBaseRestore {
                                 .formatted(path, above));
             }
         }
+        requireOwner(path);
+        return existing;
+    }
+
+    /** Refuses unless the server's user owns the folder, or can create it. */
+    void requireOwner(Path path) throws IOException {
+        Path existing = nearestExisting(path);
         String test = existing.equals(path) ? "-O" : "-w";
         String user = folder.run("sh", "-c", "test \"$@\" || id -un", "sh", test, existing);
         if (!user.isEmpty()) {
@@ -177,7 +215,6 @@ final class PgBaseRestore {
                     "User %1$s can neither create %2$s nor owns it; nothing was restored. Create it: install -d -o %1$s %2$s"
                             .formatted(user, path));
         }
-        return existing;
     }
 
     private void refuseUnlessSkipped(List<String> failures, String advice) throws JobFailed {
@@ -426,25 +463,26 @@ final class PgBaseRestore {
     /**
      * Makes the promoted folder ready to be started.
      *
+     * @param inPlace empty for a copy in a new folder
      * @return the part of the outcome message about the configuration and how to start the server
      */
-    String configure(PgReplayGoal goal, PgRestoredConfig.Role role) throws IOException {
-        PgVersion version = folder.version();
+    String configure(PgReplayGoal goal, Optional<PgServerConfig> inPlace) throws IOException {
+        PgConfigFolder files = inPlace.map(PgServerConfig::target).orElse(PgConfigFolder.within(folder));
+        ExternalProgram postgres = PgProgramLocator.best(folder.server(), "postgres", folder.version())
+                .and("--config-file=" + files.main());
         List<String> required = recovery(goal).requiredSettings();
         String configured = PgRestoredConfig.write(
-                        folder, base, role, required, recovery(goal).hasSubscriptions())
-                + PgRestoredConfig.check(folder, PgProgramLocator.best(folder.server(), "postgres", version), required);
+                        folder, base, inPlace, required, recovery(goal).hasSubscriptions())
+                + PgRestoredConfig.check(folder, postgres, required);
         hasTablespaces |= !folder.tablespaceLinks().isEmpty();
         return (hasTablespaces
                         ? ". If you move the tablespaces, also with the data folder, correct the links in pg_tblspc"
                         : "")
                 + configured
                 + ". As its owner, start it with: "
-                + PgProgramLocator.best(folder.server(), "pg_ctl", version).executable()
-                + " start -D "
-                + folder.path()
+                + files.startCommand()
                 // The folder's own configuration may name production's port.
-                + (role == PgRestoredConfig.Role.COPY ? " -o '-p " + PgRestoredConfig.SPARE_PORT + "'" : "");
+                + (inPlace.isEmpty() ? " -o '-p " + PgRestoredConfig.SPARE_PORT + "'" : "");
     }
 
     private void extractLogs(long endLsn) throws IOException {

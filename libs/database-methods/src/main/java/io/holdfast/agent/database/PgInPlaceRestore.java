@@ -39,6 +39,9 @@ final class PgInPlaceRestore {
     /** Present once a restore may have ended the recovery. */
     private static final String PROMOTING_NOTE = "promoting";
 
+    /** Begins the settings of this machine that were in the folder, before the copy took its place. */
+    private static final String SETTING_NOTE = "setting.";
+
     private final DatabaseConnectionConfig server;
     private final Identifier output;
     private final StoredDump stored;
@@ -52,6 +55,8 @@ final class PgInPlaceRestore {
     private final PgFormerFolder former;
     private final Map<String, String> notes;
     private final String token;
+    private final PgServerConfig config;
+    private final Map<String, String> formerSettings = new HashMap<>();
 
     PgInPlaceRestore(Path home, Identifier output, UUID piece, StoredDump stored, WarmCopy record) throws IOException {
         Optional<Instant> until = PitrLogs.targetTime(output);
@@ -68,17 +73,35 @@ final class PgInPlaceRestore {
         this.former = new PgFormerFolder(home, output.location());
         this.notes = new HashMap<>(record.state().map(WarmCopy.State::notes).orElse(Map.of()));
         this.token = notes.getOrDefault(TOKEN_NOTE, stored.job().toString());
+        this.config = new PgServerConfig(
+                PgConfigFolder.locate(folder.data()),
+                PitrLogs.baseDump(stored, until),
+                output.endpoint().host().replaceAll("[\\[\\]]", ""));
+        notes.forEach((key, value) -> {
+            if (key.startsWith(SETTING_NOTE)) {
+                formerSettings.put(key.substring(SETTING_NOTE.length()), value);
+            }
+        });
     }
 
     /** @return the outcome message */
     String run() throws IOException {
         stored.monitor().checkTarget(folder.path().toAbsolutePath().toString());
-        if (folder.isInService()) {
-            String finding = "A server runs in " + folder.path();
-            throw staysWarm
-                    ? WarmCopy.inUse(finding)
-                    : JobFailed.refusal(finding + "; nothing was restored. Stop it first");
+        boolean isInService = folder.isInService();
+        if (isInService && staysWarm) {
+            throw WarmCopy.inUse("A server runs in " + folder.path());
         }
+        if (isInService && !stored.dryRun()) {
+            throw folder.serverRuns();
+        }
+        String outcome = restore();
+        if (isInService) {
+            throw folder.serverRuns(); // last, so that a plan knows that its hook removes the only obstacle
+        }
+        return outcome + (stored.dryRun() && !staysWarm ? config.summary() : "");
+    }
+
+    private String restore() throws IOException {
         PgServerFolder.refuseNewFileSystem(folder.path());
         Optional<String> foreign = folder.hasData() ? foreignUse() : Optional.empty();
         if (foreign.isPresent() && !stored.overwrite()) {
@@ -97,6 +120,17 @@ final class PgInPlaceRestore {
                             .formatted(OLDEST_WARM_VERSION, Flag.WARM.word()));
         }
         restore.checkPrograms();
+        if (foreign.isPresent() && !notes.containsKey(TOKEN_NOTE)) {
+            formerSettings.putAll(config.settingsInDataFolder());
+        }
+        if (!staysWarm) {
+            config.prepare(formerSettings, restore.notedVersion());
+        }
+        staging.requireNoServer();
+        replaced.requireNoServer();
+        if (foreign.isEmpty()) {
+            former.reserveConfig(config, stored);
+        }
         if (!stored.dryRun()) {
             folder.stopPrivateServer();
             staging.discard();
@@ -153,7 +187,7 @@ final class PgInPlaceRestore {
                     finding
                             + ", and the server's user cannot move that folder aside: it is a mount point, or that user does not own it or may not write to its parent. Nothing was restored. Move its content away yourself, or give it up with --no-undo");
         }
-        PgServerFolder aside = former.reserve(folder, stored);
+        PgServerFolder aside = former.reserve(folder, config, stored);
         return build(staging, Optional.of(aside))
                 + ". The folder's former content %s for a week in %s"
                         .formatted(stored.dryRun() ? "would be kept" : "is kept", aside.path());
@@ -164,6 +198,9 @@ final class PgInPlaceRestore {
         try {
             goal = update(restore);
         } catch (JobFailed e) {
+            if (e.reason().isRefusal()) {
+                throw e;
+            }
             long freeBytes = folder.path().toFile().getUsableSpace();
             if (freeBytes < FULL_DISK_BYTES) {
                 throw new JobFailed("The warm copy in %s was not updated, and its disk is full. Free up space. %s"
@@ -202,6 +239,9 @@ final class PgInPlaceRestore {
         Optional<PgWalScan> news = order.equals(notes.get(ORDER_NOTE)) ? Optional.empty() : restore.scanAfter(held);
         PgReplayGoal goal = news.isPresent() ? held.extendedBy(news.get(), PitrLogs.endTime(stored)) : held;
         restore.requireExtension(goal.needsExtension());
+        if (news.isPresent()) {
+            restore.checkSpaceToAppend(news.get());
+        }
         if (stored.dryRun() || staysWarm && notes.containsKey(IDLE_NOTE) && goal.equals(held)) {
             return goal;
         }
@@ -229,12 +269,15 @@ final class PgInPlaceRestore {
     private String build(PgServerFolder place, Optional<PgServerFolder> aside) throws IOException {
         PgBaseRestore restore = restoreInto(folder);
         PgBaseRestore builder = restoreInto(place);
+        long freedBytes = place.hasData() ? place.bytes() : 0;
         if (place.hasData()) {
-            FreeSpaceCheck.require(place.path(), builder.bytes() - place.bytes(), stored.monitor());
+            builder.requireOwner(place.path());
+            FreeSpaceCheck.require(place.path(), builder.bytes() - freedBytes, stored.monitor());
         } else {
             builder.checkFolders();
         }
         builder.checkWal();
+        builder.checkSpaceWithWal(freedBytes);
         if (stored.dryRun()) {
             return summary(restore, builder.lastTransaction());
         }
@@ -291,7 +334,7 @@ final class PgInPlaceRestore {
             notes.putIfAbsent(IDLE_NOTE, Instant.now().toString());
             save(true);
         } else {
-            next = ", and stopped" + unloggedNote + restore.configure(goal, PgRestoredConfig.Role.SERVER);
+            next = ", and stopped" + unloggedNote + restore.configure(goal, Optional.of(config));
             record.forget();
         }
         replaced.discard();
@@ -311,6 +354,7 @@ final class PgInPlaceRestore {
     private void forgetContent() throws IOException {
         notes.clear();
         notes.put(TOKEN_NOTE, token);
+        formerSettings.forEach((name, value) -> notes.put(SETTING_NOTE + name, value));
         save(false);
     }
 

@@ -121,6 +121,10 @@ final class PgRecovery {
         if (version.atLeast(10)) {
             settings.addAll(List.of("max_worker_processes=0", "max_logical_replication_workers=0"));
         }
+        if (version.atLeast(14)) {
+            // The default opens each file for writing, which copies all of them on an overlay.
+            settings.add("recovery_init_sync_method=syncfs");
+        }
         if (version.atLeast(15)) {
             settings.add("log_startup_progress_interval=0"); // only the log's first lines are read
         }

@@ -10,10 +10,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Adds the configuration files that a restored data folder needs to start. */
 final class PgRestoredConfig {
-    /** Where the files of {@link PgExternalConfigFiles} go. No server reads them there: they name the original's data folder, port and archive. */
+    /** Where the files of {@link PgStoredConfig} go that the server does not get. No server reads them there: they name the original's data folder, port and archive. */
     private static final String ORIGINAL_CONFIG_FOLDER = "original-config";
 
     /** The port of a copy in a new folder. Not the default, where clients expect the original server. */
@@ -23,14 +24,6 @@ final class PgRestoredConfig {
     private static final String RESTORED_BY_SETTING = "holdfast.restored_by";
 
     private static final String NO_SUBSCRIPTIONS = "max_logical_replication_workers = 0";
-
-    /** Where the restored server will run. */
-    enum Role {
-        /** In a new folder, perhaps beside the original. */
-        COPY,
-        /** In the original's place. */
-        SERVER
-    }
 
     private PgRestoredConfig() {}
 
@@ -47,18 +40,33 @@ final class PgRestoredConfig {
     /**
      * Writes the files durably, and then lets the server be started.
      *
+     * @param inPlace empty for a copy in a new folder, which may run beside the original
      * @param requiredSettings the settings that the data needs
      * @param hasSubscriptions whether a database of the folder has an enabled subscription
      * @return a suffix for the outcome message
      */
     static String write(
-            PgDataFolder folder, StoredDump base, Role role, List<String> requiredSettings, boolean hasSubscriptions)
+            PgDataFolder folder,
+            StoredDump base,
+            Optional<PgServerConfig> inPlace,
+            List<String> requiredSettings,
+            boolean hasSubscriptions)
             throws IOException {
-        String port =
-                role == Role.COPY ? SPARE_PORT : folder.server().get("port").orElse("5432");
-        String summary = addFiles(folder, base, port, requiredSettings);
+        String summary = "";
+        if (inPlace.filter(PgServerConfig::isFromBackup).isEmpty()) {
+            if (inPlace.filter(config -> config.target().isOutside()).isEmpty()) {
+                String port = inPlace.isEmpty()
+                        ? SPARE_PORT
+                        : folder.server().get("port").orElse("5432");
+                summary = addMissingFiles(folder, base, port, requiredSettings);
+            }
+            summary += addOriginals(folder, base);
+        }
         List<String> overrides = new ArrayList<>();
-        if (role == Role.COPY) {
+        if (inPlace.isPresent()) {
+            inPlace.get().install();
+            summary += inPlace.get().summary();
+        } else {
             overrides.addAll(List.of("archive_mode = off", "synchronous_standby_names = ''"));
             summary += ". Its postgresql.auto.conf turns archiving and synchronous standbys off";
         }
@@ -76,8 +84,8 @@ final class PgRestoredConfig {
         return summary;
     }
 
-    private static String addFiles(PgDataFolder folder, StoredDump base, String port, List<String> requiredSettings)
-            throws IOException {
+    private static String addMissingFiles(
+            PgDataFolder folder, StoredDump base, String port, List<String> requiredSettings) throws IOException {
         List<String> settings = new ArrayList<>(List.of("port = " + port));
         requiredSettings.forEach(setting -> settings.add(setting.replace("=", " = ")));
         String summary = "";
@@ -88,26 +96,29 @@ final class PgRestoredConfig {
             summary += ". Its pg_hba.conf is new, and lets in local users only";
         }
         writeIfAbsent(folder, "pg_ident.conf", "");
-        List<String> names = PgExternalConfigFiles.storedFileNames(base);
+        if (!summary.isEmpty() && PgStoredConfig.outsideFileNames(base).isEmpty()) {
+            folder.monitor()
+                    .warn(
+                            "This backup lacks the configuration that was outside the data folder. Restore it from a backup of its own folder, as /etc/postgresql");
+        }
+        return summary;
+    }
+
+    private static String addOriginals(PgDataFolder folder, StoredDump base) throws IOException {
+        List<String> names = PgStoredConfig.outsideFileNames(base);
         if (names.isEmpty()) {
-            if (!summary.isEmpty()) {
-                folder.monitor()
-                        .warn(
-                                "This backup lacks the configuration that was outside the data folder. Restore it from a backup of its own folder, as /etc/postgresql");
-            }
-            return summary;
+            return "";
         }
         Path aside = folder.path().resolve(ORIGINAL_CONFIG_FOLDER);
         folder.createFolder(aside);
         for (String name : names) {
             base.pipeTo(
-                    PgExternalConfigFiles.STREAM_PREFIX + name,
+                    PgStoredConfig.STREAM_PREFIX + name,
                     folder.writer(aside.resolve(name)).and("conv=fsync"));
         }
         folder.run("sync", aside);
-        return summary
-                + ". The original's %s are in %s, and not in use: copy what you need, but not data_directory or other paths of the original"
-                        .formatted(String.join(", ", names), aside);
+        return ". The original's %s are in %s, and not in use: copy what you need, but not data_directory or other paths of the original"
+                .formatted(String.join(", ", names), aside);
     }
 
     /**
@@ -120,7 +131,7 @@ final class PgRestoredConfig {
             throws IOException {
         try {
             String used = setting(folder, postgres, "data_directory");
-            if (!Path.of(used).normalize().equals(folder.path().normalize())) {
+            if (!Files.exists(Path.of(used)) || !Files.isSameFile(Path.of(used), folder.path())) {
                 folder.monitor()
                         .warn(
                                 "The restored postgresql.conf sets data_directory = '%s', so it would start the server of that folder. Remove the setting, or move the copy there"

@@ -3,6 +3,7 @@ package io.holdfast.agent.database;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.stream.DumpWriter;
 import io.holdfast.agent.stream.StoredDump;
+import io.holdfast.standard.EndReason;
 import java.io.IOException;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
@@ -141,6 +142,11 @@ record PgServerFolder(PgDataFolder data) {
                 && processes.stream().noneMatch(pid -> readProc(pid, "cmdline").contains(PgRecovery.MARK));
     }
 
+    JobFailed serverRuns() {
+        return new JobFailed(
+                EndReason.SERVER_RUNS, "A server runs in " + path() + "; nothing was restored. Stop it first");
+    }
+
     /** Stops the private server that a killed agent has left. */
     void stopPrivateServer() throws IOException {
         if (serverProcesses().isEmpty() || isInService()) {
@@ -201,11 +207,16 @@ record PgServerFolder(PgDataFolder data) {
                 .runForText(data.monitor(), "");
     }
 
-    /** Deletes a folder that a restore has made for its own work, if it exists. */
-    void discard() throws IOException {
+    /** For a folder that a restore has made for its own work. */
+    void requireNoServer() throws IOException {
         if (isInService()) {
             throw JobFailed.refusal("A server runs in " + path() + ", where a restore does its own work. Stop it");
         }
+    }
+
+    /** Deletes such a folder, if it exists. */
+    void discard() throws IOException {
+        requireNoServer();
         if (Files.exists(path())) {
             stopPrivateServer();
             data.run("rm", "--recursive", "--one-file-system", path());

@@ -24,7 +24,7 @@ record PgStartGuard(PgDataFolder folder) {
     /** @param token tells this folder from any other that may later have its path */
     void place(String token) throws IOException {
         folder.write(file(), "# " + token + "\n" + SETTING + "\n");
-        folder.run("sync", file(), folder.path());
+        folder.run("sh", "-ec", "umask 077; touch \"$1\"; shift; sync \"$@\"", "sh", aside(), file(), folder.path());
     }
 
     boolean isPlaced(String token) throws IOException {
@@ -40,8 +40,22 @@ record PgStartGuard(PgDataFolder folder) {
                 "umask 077; printf '\\n%s\\n' \"$1\" >>\"$2\"; sync \"$2\"; mv \"$2\" \"$3\"",
                 "sh",
                 lines,
-                file() + ASIDE_SUFFIX,
+                aside(),
                 file());
+    }
+
+    /** Whether the folder has a guard, whoever's it is. */
+    boolean isPresent() {
+        return Files.exists(aside());
+    }
+
+    /** Where a file of the folder is while the guard stands. */
+    Path behind(Path file) {
+        return file.equals(file()) && isPresent() ? aside() : file;
+    }
+
+    private Path aside() {
+        return Path.of(file() + ASIDE_SUFFIX);
     }
 
     private Path file() {
