@@ -152,6 +152,140 @@ abstract class MariaDbFamilyContract extends DatabaseServers {
                 .isEqualTo("100");
     }
 
+    private static String login(String user, String password, String statements) throws IOException {
+        return client.sh("%s -u %s -p%s -BN -e '%s' 2>&1 | grep -v Warning || true"
+                .formatted(connection, user, password, statements));
+    }
+
+    /** Creates a database with accounts whose names begin with its own, and backs it up. */
+    private static Backup withAccounts(String database) throws IOException {
+        sql("""
+                CREATE DATABASE $D; CREATE TABLE $D.t (id INT, `a, b` INT); INSERT INTO $D.t VALUES (1, 2); CREATE TABLE $D.log (n INT);
+                CREATE PROCEDURE $D.p() SELECT 'called';
+                CREATE ROLE $D_base; CREATE ROLE $D_reader; GRANT SELECT ON $D.* TO $D_base; GRANT $D_base TO $D_reader;
+                CREATE USER $D_app@localhost IDENTIFIED BY 'first' WITH MAX_USER_CONNECTIONS 9;
+                GRANT $D_reader TO $D_app@localhost; SET DEFAULT ROLE $D_reader $FOR $D_app@localhost;
+                GRANT INSERT ON $D.log TO $D_app@localhost WITH GRANT OPTION; GRANT UPDATE (`a, b`) ON $D.t TO $D_app@localhost;
+                GRANT EXECUTE ON PROCEDURE $D.p TO $D_app@localhost;
+                CREATE USER $D_wide@localhost IDENTIFIED BY 'wide'; GRANT SELECT, PROCESS ON *.* TO $D_wide@localhost;
+                CREATE USER `$D o'%\\`@`10.%` ACCOUNT LOCK; GRANT ALL ON $D.* TO `$D o'%\\`@`10.%`;
+                CREATE USER $D_other@localhost; GRANT SELECT ON common.* TO $D_other@localhost;
+                """.replace("$D", database).replace("$FOR", method.equals("mysql") ? "TO" : "FOR"));
+        return backup(database);
+    }
+
+    private static String asOwner(String database) throws IOException {
+        Files.writeString(client.dir.resolve("agent/databases/" + method + "@root.conf"), settings);
+        return as("root", database);
+    }
+
+    @Test
+    void accountsComeBackWithTheirDatabaseOnAFreshServer() throws Exception {
+        Backup backup = withAccounts("crm");
+        String show = """
+                SHOW CREATE USER crm_app@localhost; SHOW GRANTS FOR crm_app@localhost;
+                SHOW CREATE USER `crm o'%\\`@`10.%`; SHOW GRANTS FOR `crm o'%\\`@`10.%`;
+                """.replaceAll("SHOW CREATE USER [^;]+;", method.equals("mysql") ? "" : "$0");
+        String original = sql(show);
+        sql("""
+                DROP DATABASE crm; DROP ROLE crm_base, crm_reader;
+                DROP USER crm_app@localhost, crm_wide@localhost, crm_other@localhost, `crm o'%\\`@`10.%`
+                """);
+        String names = "SELECT user FROM mysql.user WHERE user LIKE 'crm%'";
+
+        assertThat(failed(client.restore(backup, asOwner("crm"), client::foreign)))
+                .contains("trusted");
+        complete(client.restore(backup, asOwner("crm_copy")));
+        for (boolean dryRun : List.of(true, false)) {
+            user("plain" + dryRun, "ALL ON *.*");
+            assertThat(failed(client.restore(backup, as("plain" + dryRun, "crm"), order -> order.setDryRun(dryRun))))
+                    .contains("WITH GRANT OPTION", "no-accounts");
+        }
+        assertThat(complete(client.restore(backup, asOwner("crm"), order -> order.setDryRun(true)))
+                        .getMessage())
+                .contains("would be created", "crm_app@localhost");
+        assertThat(sql(names)).isEmpty();
+
+        AgentFixture.Run run = client.restore(backup, asOwner("crm"));
+        assertThat(complete(run).getMessage()).contains("limited to this database for: crm_wide@localhost");
+        assertThat(sql(show)).isEqualTo(original);
+        assertThat(sql(names)).doesNotContain("crm_other");
+        assertThat(login("crm_app", "first", "SELECT id FROM crm.t; CALL crm.p()"))
+                .isEqualTo("1\ncalled");
+        assertThat(login("crm_wide", "wide", "SELECT id FROM crm.t; SELECT x FROM common.c"))
+                .contains("1", "denied");
+        sql("DROP USER crm_wide@localhost");
+    }
+
+    @Test
+    void onlyAPlanChangesTheAccountsOfADatabaseInUseAndNeverThoseOfOthers() throws Exception {
+        Backup backup = withAccounts("erp");
+        sql("""
+                ALTER USER erp_app@localhost IDENTIFIED BY 'second'; REVOKE INSERT ON erp.log FROM erp_app@localhost;
+                ALTER USER erp_wide@localhost IDENTIFIED BY 'own'; DROP PROCEDURE erp.p
+                """);
+        String use = "CALL erp.p(); INSERT INTO erp.log VALUES (1)";
+
+        assertThat(complete(client.restore(backup, asOwner("erp"), ClientMachine::overwrite))
+                        .getMessage())
+                .contains("erp_app@localhost may have another password", "fewer grants");
+        assertThat(login("erp_app", "second", use)).contains("called", "denied");
+
+        assertThat(complete(client.restore(
+                                backup, asOwner("erp"), order -> ClientMachine.overwrite(order.setByPlan(true))))
+                        .getMessage())
+                .contains("given the backup's password: erp_app@localhost", "keep this server's password: erp_wide");
+        assertThat(login("erp_app", "first", use)).isEqualTo("called");
+        assertThat(login("erp_wide", "own", "SELECT 1")).isEqualTo("1");
+
+        sql("ALTER USER erp_app@localhost IDENTIFIED BY 'third'");
+        UndoableRestore.of(client, backup, asOwner("erp") + ",accounts").undo();
+        assertThat(login("erp_app", "third", "SELECT 1")).isEqualTo("1");
+
+        sql("GRANT SELECT ON common.* TO erp_base");
+        assertThat(warnings(client.restore(backup, asOwner("erp") + ",accounts", ClientMachine::overwrite)))
+                .contains("erp_app@localhost", "serves another database");
+        assertThat(login("erp_app", "third", "SELECT 1")).isEqualTo("1");
+        sql("DROP USER erp_wide@localhost");
+    }
+
+    @Test
+    void aFailedRestoreLeavesNoAccountAndABackupSaysIfItHasNone() throws Exception {
+        sql(
+                "CREATE DATABASE hr; CREATE TABLE hr.t (n INT); CREATE USER clerk@localhost; GRANT SELECT ON hr.* TO clerk@localhost");
+        Backup broken = editedBackup("hr", "s/CREATE TABLE/CREATE NONSENSE/");
+        user("hr_backup", "ALL ON hr.*");
+        Backup blind = client.backup(as("hr_backup", "hr")).complete();
+        assertThat(blind.run().log.toString()).contains("GRANT SELECT ON mysql.*");
+        sql("DROP DATABASE hr; DROP USER clerk@localhost");
+
+        assertThat(failed(client.restore(broken, asOwner("hr")))).contains("loading the dump");
+        assertThat(sql("SELECT user FROM mysql.user")).doesNotContain("clerk");
+        assertThat(warnings(client.restore(
+                        blind,
+                        asOwner("hr") + ",shared",
+                        order -> order.setElsewhere(true).setTrusted(true))))
+                .contains("has no accounts");
+    }
+
+    @Test
+    void aDryRunKnowsOfMissingPrivilegesAndOfAServerThatIsDown() throws Exception {
+        Backup backup = backup("common");
+        user("looker", "SELECT ON *.*");
+        assertThat(failed(client.restore(backup, as("looker", "seen"), order -> order.setDryRun(true))))
+                .contains("lacks the privileges to load");
+        sql("DROP USER looker@localhost");
+
+        Files.writeString(
+                client.dir.resolve("agent/databases/" + method + "@down.conf"),
+                settings.replace("maria.sock", "none.sock"));
+        AgentFixture.Run run = client.restore(backup, as("down", "seen"), order -> order.setDryRun(true));
+        assertThat(run.outcome.getReason()).as(failed(run)).isEqualTo("server-down");
+        client.sh("sed -i 's/^password.*/password = wrong/' agent/databases/%s@looker.conf".formatted(method));
+        run = client.restore(backup, as("looker", "seen"), order -> order.setDryRun(true));
+        assertThat(run.outcome.getReason()).as(failed(run)).isEqualTo("other");
+    }
+
     @Test
     void aDefinerThatTheServerLacksIsNamed() throws Exception {
         application("mill", "miller");
@@ -159,7 +293,8 @@ abstract class MariaDbFamilyContract extends DatabaseServers {
         Backup backup = backup("mill");
         sql("DROP DATABASE mill; DROP USER miller@localhost");
 
-        assertThat(warnings(overwrite(backup, "mill"))).contains("miller@localhost", "CREATE USER");
+        assertThat(warnings(client.restore(backup, as("admin", "mill") + ",no-accounts")))
+                .contains("miller@localhost", "CREATE USER");
 
         sql("CREATE USER miller@localhost; GRANT ALL ON *.* TO miller@localhost");
         assertThat(sql("SELECT n FROM mill.nested")).isEqualTo("40");

@@ -10,12 +10,15 @@ import io.holdfast.agent.proto.v1.CancelRequest;
 import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.agent.proto.v1.RestoreOrder;
 import io.holdfast.agent.service.AgentFixture;
 import io.holdfast.common.Waits;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -323,6 +326,44 @@ class PostgresIT extends DatabaseServers {
                             .getMessage())
                     .as("a postgresql.conf in the folder may have production's port")
                     .contains("/deb3 -o '-p 15432'");
+        }
+    }
+
+    @Test
+    void aDryRunKnowsWhatTheServerLacks() throws Exception {
+        pg("postgres", "CREATE DATABASE needy");
+        pg(
+                "needy",
+                "CREATE EXTENSION citext; CREATE TABLE t AS SELECT repeat(md5(n::text), 30) FROM generate_series(1, 9000) n");
+        Backup backup = client.backup("postgres://needy").complete();
+        Consumer<RestoreOrder.Builder> dryRun = order -> order.setDryRun(true);
+        complete(client.restore(backup, "postgres://wanted", dryRun));
+
+        client.sh("echo socket = $PWD/agent > agent/databases/postgres@down.conf");
+        AgentFixture.Run run = client.restore(backup, "postgres://wanted?server:down", dryRun);
+        assertThat(run.outcome.getReason()).as(failed(run)).isEqualTo("server-down");
+        client.sh("(cat agent/databases/postgres.conf; echo user = nosuch) > agent/databases/postgres@denied.conf");
+        run = client.restore(backup, "postgres://wanted?server:denied", dryRun);
+        assertThat(run.outcome.getReason()).as(failed(run)).isEqualTo("other");
+
+        // Each edit of the questions makes this server answer as one would that lacks something.
+        client.sh(
+                "mkdir small; (cat agent/databases/postgres.conf; echo programs = $PWD/poor) > agent/databases/postgres@poor.conf; mount -t tmpfs -o size=1m small small");
+        try {
+            for (Map.Entry<String, String> lack : Map.of(
+                            "s/pg_available_extensions/& WHERE false/",
+                            "EXTENSION citext",
+                            "s/SET lc_time = E./&xx_/",
+                            "lacks the database's locale",
+                            "s,SELECT setting FROM,SELECT \\x27" + client.dir + "/small\\x27 FROM,",
+                            "bytes free")
+                    .entrySet()) {
+                client.program("poor/psql", "sed '%s' | /usr/bin/psql \"$@\"".formatted(lack.getKey()));
+                assertThat(failed(client.restore(backup, "postgres://wanted?server:poor", dryRun)))
+                        .contains(lack.getValue());
+            }
+        } finally {
+            client.sh("umount small");
         }
     }
 

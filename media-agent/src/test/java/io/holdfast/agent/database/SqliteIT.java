@@ -64,6 +64,21 @@ class SqliteIT extends DatabaseServers {
     }
 
     @Test
+    void aDryRunKnowsOfAFolderThatIsClosedOrFull() throws Exception {
+        client.sh(
+                "sqlite3 large 'CREATE TABLE t AS SELECT zeroblob(2000000)'; install -d -o nobody -m 555 closed; mkdir full; mount -t tmpfs -o size=1m full full");
+        try {
+            Backup backup = client.backup(source("large")).complete();
+            assertThat(failed(client.restore(backup, source("closed/db"), order -> order.setDryRun(true))))
+                    .contains("may not write");
+            assertThat(failed(client.restore(backup, source("full/db"), order -> order.setDryRun(true))))
+                    .contains("bytes free");
+        } finally {
+            client.sh("umount full");
+        }
+    }
+
+    @Test
     void aVersionThatIsTooOldIsNamed() throws Exception {
         client.program("ancient/sqlite3", "echo 3.26.0 2018-12-01");
         client.sh("touch any; echo programs = $PWD/ancient > agent/databases/sqlite.conf");

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.agent.database.ClientMachine.Backup;
 import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.agent.proto.v1.RestoreOrder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -155,6 +156,13 @@ class StreamsIT extends DatabaseServers {
         client.sh("printf '%s\\n' -n:1 > agent/exec/ldap/parameters");
         Backup backup = client.backup("exec://ldap/people?-n:1").complete();
         complete(client.restore(backup, "exec://ldap/copy"));
+        client.sh("mv agent/exec/ldap/backup unsaved");
+        assertThat(failed(client.restore(
+                        backup,
+                        "exec://ldap/copy",
+                        order -> ClientMachine.overwrite(order.setDryRun(true).setUndo(RestoreOrder.Undo.REQUIRED)))))
+                .contains("exec/ldap/backup");
+        client.sh("mv unsaved agent/exec/ldap/backup");
         assertThat(client.dir.resolve("agent/exec/ldap/copy.12.false")).hasContent("people -n:1");
         assertThat(failed(client.restore(backup, "exec://ldap/copy", client::foreign)))
                 .contains("restore-foreign", "?trusted");

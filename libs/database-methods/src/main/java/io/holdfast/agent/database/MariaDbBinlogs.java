@@ -175,10 +175,8 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
             monitor.say("logs", "they hold no change of this database between the earlier dump and " + until);
         }
         server.sql(monitor, "GRANT SUPER, SET USER, BINLOG REPLAY ON *.* TO " + loader.tempAccount());
-        ExternalProgram decoder = server.server()
-                .program("mariadb-binlog", "nobody")
-                .mayStopReading()
-                .and("--no-defaults", "--rewrite-db=" + original + "->" + copy);
+        ExternalProgram decoder =
+                decoder(server).mayStopReading().and("--no-defaults", "--rewrite-db=" + original + "->" + copy);
         for (BinlogTimeFilter.Log log : scanned) {
             // MariaDB 10.11 filters events before renaming the database. The second pass serves
             // decoders that filter afterwards.
@@ -189,6 +187,10 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
                 }
             }
         }
+    }
+
+    static ExternalProgram decoder(MariaDbClientRunner server) {
+        return server.server().program("mariadb-binlog", "nobody");
     }
 
     private static InputStream sanitizeForReplay(InputStream decoded) {

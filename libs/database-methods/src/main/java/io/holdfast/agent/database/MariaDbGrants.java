@@ -7,6 +7,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -20,10 +21,13 @@ final class MariaDbGrants {
     private static final Pattern LIKE_PART = Pattern.compile("\\\\?(.)");
     private static final String WILDCARD = "*";
 
+    static final String GRANT_OPTION = "GRANT OPTION";
+
     /** Database and table are quoted, or {@link #WILDCARD}. */
     private record Grant(Set<String> privileges, String database, String table, String grantee) {
         boolean has(String privilege) {
-            return privileges.contains(privilege) || privileges.contains("ALL PRIVILEGES");
+            return privileges.contains(privilege)
+                    || privileges.contains("ALL PRIVILEGES") && !privilege.equals(GRANT_OPTION);
         }
     }
 
@@ -34,12 +38,12 @@ final class MariaDbGrants {
         for (String line : showGrantsOutput.lines().toList()) {
             Matcher parts = GRANT_LINE.matcher(line);
             if (parts.lookingAt()) {
+                Set<String> privileges = new HashSet<>(List.of(parts.group(2).split(", ?", -1)));
+                if (line.substring(parts.end()).contains(" WITH " + GRANT_OPTION)) {
+                    privileges.add(GRANT_OPTION);
+                }
                 (parts.group(1).equals("GRANT") ? grants : revokes)
-                        .add(new Grant(
-                                new HashSet<>(List.of(parts.group(2).split(", ?", -1))),
-                                parts.group(3),
-                                parts.group(4),
-                                parts.group(5)));
+                        .add(new Grant(privileges, parts.group(3), parts.group(4), parts.group(5)));
             }
         }
     }
@@ -71,6 +75,20 @@ final class MariaDbGrants {
         return hasGlobal(privilege, database) || byPattern.containsValue(true);
     }
 
+    /** Unlike {@link #hasOnDatabase}, also true where the server's choice is unknown. */
+    boolean mayHave(String privilege, String database) {
+        return hasGlobal(privilege, database)
+                || grants.stream()
+                        .anyMatch(grant -> grant.has(privilege)
+                                && !grant.database().equals(WILDCARD)
+                                && matchesLike(database, MariaDbClientRunner.unquoteIdentifier(grant.database())));
+    }
+
+    /** Whether these privileges can create accounts, and grant them rights in a database. */
+    boolean managesAccounts(String database) {
+        return mayHave(GRANT_OPTION, database) && (hasGlobal("CREATE USER", database) || mayHave("INSERT", "mysql"));
+    }
+
     boolean hasOnTable(String privilege, String database, String table) {
         return hasOnDatabase(privilege, database)
                 || filterByTarget(grants, quoteIdentifier(database), quoteIdentifier(table))
@@ -82,13 +100,16 @@ final class MariaDbGrants {
      * by it.
      */
     String grantPattern(String database) {
-        String quoted = quoteIdentifier(database);
+        return spellingOf(database).orElse(quoteIdentifier(database).replace("%", "\\%"));
+    }
+
+    /** The pattern of an existing grant that names this very database. */
+    Optional<String> spellingOf(String database) {
         return grants.stream()
                 .filter(grant -> grant.table().equals(WILDCARD))
                 .map(Grant::database)
-                .filter(pattern -> pattern.replace("\\", "").equals(quoted))
-                .findFirst()
-                .orElse(quoted.replace("%", "\\%"));
+                .filter(pattern -> pattern.replace("\\", "").equals(quoteIdentifier(database)))
+                .findFirst();
     }
 
     private static Stream<Grant> filterByTarget(List<Grant> all, String database, String table) {

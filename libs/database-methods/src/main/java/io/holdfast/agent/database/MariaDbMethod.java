@@ -5,6 +5,7 @@ import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.DumpWriter;
 import io.holdfast.agent.stream.ExternalProgram;
+import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.agent.stream.StreamMethod;
 import io.holdfast.standard.DatabaseNames;
 import io.holdfast.standard.Identifier;
@@ -22,7 +23,7 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The methods {@code mariadb://DATABASE} and {@code mysql://DATABASE}: an SQL dump of one database and, for MariaDB, its
+ * The methods {@code mariadb://DATABASE} and {@code mysql://DATABASE}: an SQL dump of one database, its {@linkplain MariaDbAccountCatalog accounts} and, for MariaDB, its
  * {@link MariaDbBinlogs}.
  *
  * @param home the agent's folder
@@ -36,6 +37,9 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
             SELECT HEX(table_name) FROM information_schema.tables t JOIN information_schema.engines e ON t.engine = e.engine
             WHERE table_schema = DATABASE() AND e.transactions <> 'YES' LIMIT 1\
             """;
+
+    private static final String SIZE_QUERY =
+            "SELECT SUM(data_length + index_length) FROM information_schema.tables WHERE table_schema = DATABASE() AND table_type = 'BASE TABLE'";
 
     /** The server lists no columns of a view that it cannot open. */
     private static final String BROKEN_VIEWS_QUERY = """
@@ -51,7 +55,11 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     @Override
     public Parameters targetParameters() {
         return StreamMethod.restoreParameters(
-                        List.of(SharedServerGuard.SHARED_FLAG, RestoreUndoLog.SKIP_FAILED),
+                        List.of(
+                                SharedServerGuard.SHARED_FLAG,
+                                RestoreUndoLog.SKIP_FAILED,
+                                MariaDbAccountRestore.TAKE_OVER_FLAG,
+                                MariaDbAccountRestore.SKIP_FLAG),
                         DatabaseConnectionConfig.SERVER_PARAMS)
                 .and(List.of(), List.of(PitrLogs.UNTIL_PARAM));
     }
@@ -76,6 +84,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
             try {
                 visibility.check(server, dump);
                 dump(server, database, dump);
+                MariaDbAccountCatalog.backUp(server, visibility, dump);
             } catch (JobFailed e) {
                 JobFailed failure = withAdvice(e, visibility);
                 if (!isBrokenView(e) || server.isMySql()) {
@@ -120,10 +129,19 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                     "Refused output " + output + ": that database is a system database",
                     "Restore it under another name, and copy what you need");
         }
+        if (output.has(MariaDbAccountRestore.TAKE_OVER_FLAG) && output.has(MariaDbAccountRestore.SKIP_FLAG)) {
+            throw RpcErrors.refused(
+                    "Refused output " + output + ": it asks both for accounts and for none", "Omit one of the two");
+        }
         Optional<Instant> until = PitrLogs.targetTime(output);
         return stored -> {
             stored.requireTrusted(RestoreUndoLog.UNTRUSTED_DUMP_MESSAGE);
             MariaDbClientRunner server = server(output);
+            StoredDump base = MariaDbRestore.baseDump(stored, until);
+            if (until.isPresent()) {
+                var _ = MariaDbBinlogs.decoder(server).executable();
+            }
+            new MariaDbPreflight(server, stored.monitor()).requireAnswer();
             ServerIdentity.requireOtherServer(
                     stored, server.server(), () -> ServerIdentity.of(server, stored.monitor()));
             for (UUID killed : stored.killedRestores(home, output)) {
@@ -135,8 +153,14 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                                         .tempAccount());
             }
             SharedServerGuard.requireNoOtherDatabases(stored, output, server::userDatabases);
+            DatabaseSpaceCheck.require(
+                    server.server(),
+                    server.queryNames(stored.monitor(), "", "SELECT HEX(@@datadir)")
+                            .getFirst(),
+                    base,
+                    DUMP_FILE);
             try (RestoreUndoLog restore = new RestoreUndoLog(stored)) {
-                return new MariaDbRestore(server, output, stored, restore).run(until);
+                return new MariaDbRestore(server, output, stored, restore).run(until, Optional.of(home));
             }
         };
     }
@@ -161,6 +185,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         dump.addNote("name", database);
         ServerIdentity.of(server, monitor).noteIn(dump);
         dump.addNote("collation", server.collation(monitor, database));
+        DatabaseSpaceCheck.note(dump, server.sql(monitor, database, SIZE_QUERY));
         Optional<MariaDbBinlogs> logs = MariaDbBinlogs.of(server, database, monitor);
         if (logs.isPresent()) {
             BinlogCoverageCheck.recordReplicaPosition(server, dump);

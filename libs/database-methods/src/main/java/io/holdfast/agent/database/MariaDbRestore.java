@@ -12,6 +12,7 @@ import io.holdfast.standard.DatabaseNames;
 import io.holdfast.standard.Identifier;
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -49,39 +50,71 @@ final class MariaDbRestore {
         this.failures = new MariaDbFailedObjects(target, output.has(RestoreUndoLog.SKIP_FAILED));
     }
 
-    /** Restores the database, to the point in time {@code until} if given, and returns the job's result message. */
-    String run(Optional<Instant> until) throws IOException {
-        String what = "Database " + target;
-        boolean exists = server.userDatabases(monitor).contains(target);
-        RestoreUndoLog.checkOverwrite(dump, exists, what);
-        if (exists) {
-            MariaDbStagingSwap.requireReplaceable(server, target, monitor);
-        }
+    /** The dump from which a restore starts. Refuses a backup that has none. */
+    static StoredDump baseDump(StoredDump dump, Optional<Instant> until) throws IOException {
         StoredDump base = PitrLogs.baseDump(dump, until);
         if (!base.names().contains(MariaDbMethod.DUMP_FILE)
                 && base.note(PitrLogs.END_TIME_KEY).isPresent()) {
             throw JobFailed.refusal(
                     "This backup has only logs; nothing was restored. Name a time with --until, or an earlier backup");
         }
+        return base;
+    }
+
+    /**
+     * Restores the database, to the point in time {@code until} if given, and returns the job's result message.
+     *
+     * @param home the agent's folder; empty for a scratch server, which gets no accounts
+     */
+    String run(Optional<Instant> until, Optional<Path> home) throws IOException {
+        String what = "Database " + target;
+        boolean exists = server.userDatabases(monitor).contains(target);
+        RestoreUndoLog.checkDumpProgram(dump, exists, server.dumpCommand());
+        RestoreUndoLog.checkOverwrite(dump, exists, what);
+        if (exists) {
+            MariaDbStagingSwap.requireReplaceable(server, target, monitor);
+        }
+        StoredDump base = baseDump(dump, until);
         String collation = RestoreUndoLog.requireSafeNote(base, "collation");
         String original = base.note("name")
                 .filter(DatabaseNames::isMariaDb)
                 .orElseThrow(() -> new JobFailed("This backup is not a dump of this method"));
+        boolean renamed = !target.equals(original);
+        MariaDbVisibilityCheck session = MariaDbVisibilityCheck.of(server, target, monitor);
+        MariaDbPreflight preflight = new MariaDbPreflight(server, monitor);
+        preflight.requirePrivileges(session, List.of(stagingDatabase, target), until.isPresent());
+        preflight.requireCollation(collation);
+        if (renamed && output.has(MariaDbAccountRestore.TAKE_OVER_FLAG)) {
+            throw JobFailed.refusal("A copy under another name gets no accounts; nothing was restored. Omit '%s'"
+                    .formatted(MariaDbAccountRestore.TAKE_OVER_FLAG));
+        }
+        Optional<MariaDbAccountRestore> accounts = renamed || home.isEmpty()
+                ? Optional.empty()
+                : MariaDbAccountRestore.plan(
+                        server,
+                        session,
+                        output,
+                        base,
+                        home.get(),
+                        exists && !server.tables(monitor, target).isEmpty());
+        String accountSummary = accounts.map(MariaDbAccountRestore::summary).orElse("");
         MariaDbPacketLimit.raiseIfNeeded(server, base, base.size(MariaDbMethod.DUMP_FILE), until.isPresent(), undoLog);
         List<String> hidden = MariaDbVisibilityCheck.hiddenKinds(base);
         NameListFormat.warn(monitor, "This backup may lack what its user could not see: %s", hidden);
         String summary = RestoreUndoLog.outcomeMessage(dump, exists, what)
                 + until.map(moment -> " as it was before " + moment).orElse("");
         if (dump.dryRun()) {
-            return summary;
+            return summary + accountSummary;
         }
         createDatabase(stagingDatabase, collation);
         SharedServerGuard.requireNoOtherDatabases(dump, output, server::userDatabases, stagingDatabase);
+        if (accounts.isPresent()) {
+            accounts.get().create(undoLog);
+        }
         List<MariaDbCodeDefinition> views = load(base, original);
         if (until.isPresent()) {
             views = replayLogs(base, original, until.get(), views);
         }
-        boolean renamed = !target.equals(original);
         List<MariaDbCodeDefinition> code = codeForTarget(views, renamed ? Change.DISABLE : Change.WAKE);
         String more = (renamed ? caveats.disabledEvents() + caveats.omitReferencesTo(original, code) : "")
                 + caveats.warnOfMissingDefiners();
@@ -91,8 +124,10 @@ final class MariaDbRestore {
             code.addAll(liveObjectsToKeep(hidden, code));
         }
         new MariaDbStagingSwap(server, undoLog, target, stagingDatabase, monitor).replace(code, failures);
+        accounts.ifPresent(restore -> restore.finish(undoLog.uncancellableMonitor()));
         return summary
                 + reportSkipped()
+                + accountSummary
                 + more
                 + new MariaDbRestoreWarnings(server, target, undoLog.uncancellableMonitor()).viewsThatNeedGrants();
     }

@@ -14,8 +14,10 @@ import java.util.stream.Stream;
  *
  * @param account the user, quoted for SQL
  * @param onMariaDb whether the server is MariaDB, whichever programs reach it
+ * @param hasAccounts false while the server runs with {@code --skip-grant-tables}
  */
-record MariaDbVisibilityCheck(String account, boolean onMariaDb, String database, MariaDbGrants grants) {
+record MariaDbVisibilityCheck(
+        String account, boolean onMariaDb, boolean hasAccounts, String database, MariaDbGrants grants) {
     static final String TABLES = "tables";
     static final String TRIGGERS = "triggers";
     static final String ROUTINES = "routines";
@@ -27,7 +29,8 @@ record MariaDbVisibilityCheck(String account, boolean onMariaDb, String database
         List<String> session = server.queryRows(monitor, "", "SELECT HEX(CURRENT_USER()), HEX(VERSION())")
                 .getFirst();
         String user = session.getFirst();
-        String shown = user.startsWith("skip-grants user@") || user.equals("@")
+        boolean skipsGrants = user.startsWith("skip-grants user@") || user.equals("@");
+        String shown = skipsGrants
                 ? "GRANT ALL PRIVILEGES ON *.* TO anybody"
                 : server.client("")
                         .and("--raw")
@@ -35,6 +38,7 @@ record MariaDbVisibilityCheck(String account, boolean onMariaDb, String database
         return new MariaDbVisibilityCheck(
                 MariaDbClientRunner.quotedAccount(user),
                 session.getLast().contains("MariaDB"),
+                !skipsGrants,
                 database,
                 new MariaDbGrants(shown));
     }

@@ -68,11 +68,30 @@ record PgClientRunner(DatabaseConnectionConfig server, PgVersion version, String
      * connection string.
      */
     ExternalProgram withConnection(ExternalProgram client, String database) {
+        return withAddress(client, database).and("--no-password");
+    }
+
+    /** Whether the server accepts connections at all, whoever asks; also if that cannot be told. */
+    boolean answers(JobMonitor monitor) throws IOException {
+        ExternalProgram probe = withAddress(programs("pg_isready").getFirst(), maintenance);
+        try {
+            var _ = probe.executable();
+        } catch (JobFailed notInstalled) {
+            return true;
+        }
+        try {
+            probe.runForText(monitor, "");
+            return true;
+        } catch (JobFailed silent) {
+            return false;
+        }
+    }
+
+    private ExternalProgram withAddress(ExternalProgram client, String database) {
         ExternalProgram program = client.withEnv("PGDATABASE", database)
                 .withEnv("PGAPPNAME", "holdfast")
                 .withEnv("PGCONNECT_TIMEOUT", "30")
-                .withEnv("PGSSLMODE", server.get("ca").isPresent() ? "verify-full" : "prefer")
-                .and("--no-password");
+                .withEnv("PGSSLMODE", server.get("ca").isPresent() ? "verify-full" : "prefer");
         if (server.get("socket").isPresent()) {
             program = program.withEnv("PGHOST", server.get("socket").get());
         }

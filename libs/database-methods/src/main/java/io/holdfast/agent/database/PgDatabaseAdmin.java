@@ -114,8 +114,7 @@ record PgDatabaseAdmin(PgClientRunner postgres, String name) {
                             .formatted(quoteIdentifier(name), options));
         } catch (JobFailed e) {
             throw new JobFailed(
-                    "Nothing was restored: the server cannot create a database like the original. If it lacks the locale, install that and restart the server. "
-                            + e.getMessage());
+                    "Nothing was restored: the server cannot create a database like the original. " + e.getMessage());
         }
     }
 

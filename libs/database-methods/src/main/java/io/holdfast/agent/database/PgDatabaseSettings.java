@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The database properties that {@code pg_dump} cannot restore under another name: locale, tablespace, owner, privileges and
@@ -131,6 +132,26 @@ final class PgDatabaseSettings {
     /** Whether {@link #createOptions} knows, and so warns of, all tablespaces that the dump uses. */
     boolean listsTablespaces() {
         return definition.has("tablespaces");
+    }
+
+    boolean usesTablespaces() {
+        return definition.optional("tablespaces").map(JsonView::list).orElse(List.of()).stream()
+                .anyMatch(name -> !name.string().matches("pg_default|pg_global"));
+    }
+
+    /** Any user may set {@code lc_time}, and the server then looks for the locale as {@code CREATE DATABASE} would. */
+    void requireLocales(PgClientRunner postgres) throws IOException {
+        for (String locale : Stream.of(definition.string("collate"), definition.string("ctype"))
+                .distinct()
+                .toList()) {
+            try {
+                postgres.sql(stored.monitor(), "SET lc_time = " + PgClientRunner.literal(locale));
+            } catch (JobFailed e) {
+                throw JobFailed.refusal(
+                        "Nothing was restored: the server lacks the database's locale %s. Install that and restart the server. %s"
+                                .formatted(locale, e.getMessage()));
+            }
+        }
     }
 
     /** The options of {@code CREATE DATABASE} on this server. Warns of tablespaces that it lacks. */

@@ -25,8 +25,9 @@ final class PgDumpArchive {
     static final String SERVER_VERSION_KEY = "server-version";
 
     private static final String DUMP_VERSION_KEY = "pg_dump-version";
-    private static final String ARCHIVE_FILE = "dump.pgdump";
+    static final String ARCHIVE_FILE = "dump.pgdump";
     private static final Pattern SUBSCRIPTION_ENTRY = Pattern.compile("\\d+; \\d+ \\d+ SUBSCRIPTION - (.*) \\S*");
+    private static final Pattern EXTENSION_ENTRY = Pattern.compile("\\d+; \\d+ \\d+ EXTENSION - (\\S+) ?");
     private static final Pattern NO_TABLESPACE = Pattern.compile("could not set \"?default_tablespace\"? to (.*?): ");
 
     /** Errors that lose no data: timeouts unknown to an older server, and objects that a new database already has. */
@@ -41,13 +42,19 @@ final class PgDumpArchive {
     private final StoredDump stored;
     private final ExternalProgram pgRestore;
     private final List<String> subscriptions;
+    private final List<String> extensions;
 
     private PgDumpArchive(
-            PgClientRunner postgres, StoredDump stored, ExternalProgram pgRestore, List<String> subscriptions) {
+            PgClientRunner postgres,
+            StoredDump stored,
+            ExternalProgram pgRestore,
+            List<String> subscriptions,
+            List<String> extensions) {
         this.postgres = postgres;
         this.stored = stored;
         this.pgRestore = pgRestore;
         this.subscriptions = subscriptions;
+        this.extensions = extensions;
     }
 
     static void backUp(PgClientRunner postgres, String database, DumpWriter dump) throws IOException {
@@ -82,6 +89,7 @@ final class PgDumpArchive {
         List<JobFailed> failures = new ArrayList<>();
         for (ExternalProgram candidate : postgres.programs("pg_restore")) {
             List<String> subscriptions = new ArrayList<>();
+            List<String> extensions = new ArrayList<>();
             try (InputStream contents =
                     candidate.and("--list").mayStopReading().openOutput(stored.monitor(), stored.peek(ARCHIVE_FILE))) {
                 new ProgramOutput(_ -> {}).read(contents, line -> {
@@ -89,8 +97,12 @@ final class PgDumpArchive {
                     if (subscription.matches()) {
                         subscriptions.add(subscription.group(1));
                     }
+                    Matcher extension = EXTENSION_ENTRY.matcher(line);
+                    if (extension.matches()) {
+                        extensions.add(extension.group(1));
+                    }
                 });
-                return new PgDumpArchive(postgres, stored, candidate, subscriptions);
+                return new PgDumpArchive(postgres, stored, candidate, subscriptions, extensions);
             } catch (JobFailed e) {
                 failures.add(e);
             }
@@ -100,6 +112,20 @@ final class PgDumpArchive {
                         .formatted(
                                 stored.note(DUMP_VERSION_KEY).orElse("in the version that made it"),
                                 failures.getFirst().getMessage()));
+    }
+
+    void requireExtensions() throws IOException {
+        if (extensions.isEmpty()) {
+            return;
+        }
+        List<String> missing = new ArrayList<>(extensions);
+        missing.removeAll(postgres.sql(stored.monitor(), "SELECT name FROM pg_available_extensions")
+                .lines()
+                .toList());
+        if (!missing.isEmpty()) {
+            throw objectFailure(
+                    "EXTENSION " + NameListFormat.abbreviate(missing), "it is not installed on this server");
+        }
     }
 
     void warnOfDisabledSubscriptions() {

@@ -57,22 +57,37 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
         return stored -> {
             stored.requireTrusted(RestoreUndoLog.UNTRUSTED_DUMP_MESSAGE);
             DatabaseConnectionConfig server = DatabaseConnectionConfig.of(home, name(), output);
-            ServerIdentity.requireOtherServer(
-                    stored,
-                    server,
-                    () -> ServerIdentity.of(
-                            PgClientRunner.connect(server, stored.monitor(), PgClientRunner.MAINTENANCE_DATABASES),
-                            stored.monitor()));
+            PgClientRunner postgres = connectForRestore(server, stored);
+            ServerIdentity.requireOtherServer(stored, server, () -> ServerIdentity.of(postgres, stored.monitor()));
             for (UUID killed : stored.killedRestores(home, output)) {
-                PgClientRunner postgres =
-                        PgClientRunner.connect(server, stored.monitor(), PgClientRunner.MAINTENANCE_DATABASES);
                 PgDatabaseAdmin staging = new PgDatabaseAdmin(postgres, RestoreUndoLog.temporaryName("new", killed));
                 if (staging.exists(stored.monitor())) {
                     staging.discard(stored.monitor());
                 }
             }
+            if (!new PgDatabaseSettings(stored).usesTablespaces()) {
+                String folder =
+                        postgres.sql(stored.monitor(), "SELECT setting FROM pg_settings WHERE name = 'data_directory'");
+                DatabaseSpaceCheck.require(server, folder, stored, PgDumpArchive.ARCHIVE_FILE);
+            }
             return load(server, output, stored);
         };
+    }
+
+    /** Before it reports a server that is down, it checks what needs none. */
+    private static PgClientRunner connectForRestore(DatabaseConnectionConfig server, StoredDump stored)
+            throws IOException {
+        server.requireVerified();
+        try {
+            return PgClientRunner.connect(server, stored.monitor(), PgClientRunner.MAINTENANCE_DATABASES);
+        } catch (JobFailed e) {
+            PgClientRunner absent = new PgClientRunner(server, new PgVersion(10, 0), PgClientRunner.KIND);
+            if (absent.answers(stored.monitor())) {
+                throw e;
+            }
+            var _ = PgDumpArchive.open(absent, stored);
+            throw RestoreUndoLog.serverDown(server, String.valueOf(e.getMessage()));
+        }
     }
 
     private static String database(Identifier identifier) {
@@ -95,6 +110,11 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
         }
         ServerIdentity.of(postgres, dump.monitor()).noteIn(dump);
         PgDumpArchive.backUp(postgres, database, dump);
+        DatabaseSpaceCheck.note(
+                dump,
+                postgres.sql(
+                        dump.monitor(),
+                        "SELECT pg_database_size(" + PgClientRunner.textExpression(database) + "::name)"));
         PgDatabaseSettings.backUp(postgres, database, dump);
         PgRoles.backUp(postgres, database, dump);
     }
@@ -115,10 +135,17 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
         PgDatabaseAdmin target = new PgDatabaseAdmin(postgres, name);
         PgDatabaseSettings properties = new PgDatabaseSettings(stored);
         boolean exists = target.exists(monitor);
+        RestoreUndoLog.checkDumpProgram(
+                stored, exists, postgres.programs("pg_dump").getFirst());
         RestoreUndoLog.checkOverwrite(stored, exists, what);
         PgRoles roles = new PgRoles(postgres, stored);
         target.requireRestorable(monitor, roles.hasMissingRoles());
         PgDumpArchive archive = PgDumpArchive.open(postgres, stored);
+        boolean skipFailed = output.has(RestoreUndoLog.SKIP_FAILED);
+        if (!skipFailed) {
+            archive.requireExtensions();
+        }
+        properties.requireLocales(postgres);
         String options = properties.createOptions(postgres, name);
         String summary = RestoreUndoLog.outcomeMessage(stored, exists, what);
         if (stored.dryRun()) {
@@ -133,7 +160,6 @@ record PostgresMethod(String version, Path home) implements StreamMethod {
             undoLog.onFailure("Database " + staging.name(), staging::discard);
             staging.create(undoLog.uncancellableMonitor(), options);
             SharedServerGuard.requireNoOtherDatabases(stored, output, postgres::databases, staging.name());
-            boolean skipFailed = output.has(RestoreUndoLog.SKIP_FAILED);
             List<String> skipped = archive.load(staging.name(), properties, skipFailed);
             properties.apply(postgres, staging.name(), skipFailed);
             monitor.checkCancelled();

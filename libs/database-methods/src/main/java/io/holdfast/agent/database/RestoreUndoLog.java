@@ -2,7 +2,9 @@ package io.holdfast.agent.database;
 
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.stream.ExternalProgram;
 import io.holdfast.agent.stream.StoredDump;
+import io.holdfast.standard.EndReason;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.ArrayDeque;
@@ -48,6 +50,26 @@ final class RestoreUndoLog implements AutoCloseable {
         if (exists) {
             dump.requireSaved();
         }
+    }
+
+    /** Refuses now if the undo copy of an existing target could not be made. */
+    static void checkDumpProgram(StoredDump dump, boolean exists, ExternalProgram program) throws JobFailed {
+        if (exists && dump.overwrite() && dump.isUndoable()) {
+            try {
+                var _ = program.executable();
+            } catch (JobFailed e) {
+                throw JobFailed.refusal(
+                        e.getMessage()
+                                + ", so the target cannot be saved; nothing was restored. Install it, or give the target up with --no-undo");
+            }
+        }
+    }
+
+    static JobFailed serverDown(DatabaseConnectionConfig server, String error) {
+        return new JobFailed(
+                EndReason.SERVER_DOWN,
+                "The database server does not answer; nothing was restored. Start it, or correct %s. %s"
+                        .formatted(server.file(), error));
     }
 
     static String outcomeMessage(StoredDump dump, boolean exists, String subject) {

@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** Starts an empty server in a {@link ScratchSandbox}, for a dump of one of the built-in methods. It ends with the sandbox. */
 final class ScratchServerLauncher {
@@ -131,7 +132,7 @@ final class ScratchServerLauncher {
         return skipFailed -> {
             try (RestoreUndoLog restore = new RestoreUndoLog(dump)) {
                 Identifier target = target(source, database, skipFailed);
-                new MariaDbRestore(client, target, dump, restore).run(PitrLogs.targetTime(target));
+                new MariaDbRestore(client, target, dump, restore).run(PitrLogs.targetTime(target), Optional.empty());
             }
         };
     }

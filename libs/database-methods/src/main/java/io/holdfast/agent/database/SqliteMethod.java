@@ -1,5 +1,6 @@
 package io.holdfast.agent.database;
 
+import io.holdfast.agent.files.FreeSpaceCheck;
 import io.holdfast.agent.method.Parameters;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
@@ -196,13 +197,22 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
                         + " is left over from another database, and would be replayed into this one. Move it away");
             }
         }
-        var _ = stored.size(DATABASE_STREAM);
         ExternalProgram sqlite = place.safeSqlite(monitor);
+        Path folder = Objects.requireNonNull(place.file().getParent());
+        for (Path written : exists ? List.of(folder, place.file()) : List.of(folder)) {
+            String user = place.tool("sh", "-c", "test -w \"$1\" || id -u", "sh", written.toString())
+                    .runForText(monitor, "");
+            if (!user.isEmpty()) {
+                throw JobFailed.refusal(
+                        "The user with id %s may not write to %s; nothing was restored. Allow that, or name another as 'run-as' in %s"
+                                .formatted(user, written, place.server().file()));
+            }
+        }
+        FreeSpaceCheck.require(folder, stored.size(DATABASE_STREAM), monitor);
         if (stored.dryRun()) {
             return RestoreUndoLog.outcomeMessage(stored, exists, what);
         }
         try (RestoreUndoLog undoLog = new RestoreUndoLog(stored)) {
-            Path folder = Objects.requireNonNull(place.file().getParent());
             String fresh = folder.resolve(undoLog.temporaryName("new")).toString();
             undoLog.onClose(fresh, uncancellable -> removeFresh(place, fresh, uncancellable));
             for (String suffix : List.of("", WAL_SUFFIX)) {

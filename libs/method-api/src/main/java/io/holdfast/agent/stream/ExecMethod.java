@@ -68,6 +68,9 @@ public record ExecMethod(String name, String version, Path home) implements Stre
                     .withEnv("HOLDFAST_BYTES", Long.toString(bytes))
                     .withEnv("HOLDFAST_OVERWRITE", Boolean.toString(stored.overwrite()));
             if (stored.overwrite()) {
+                if (stored.dryRun() && stored.isUndoable()) {
+                    var _ = program(output, location, "backup"); // the real restore meets this in its undo copy
+                }
                 stored.requireSaved(); // only the program knows whether its target has data
             }
             if (!stored.dryRun()) {
