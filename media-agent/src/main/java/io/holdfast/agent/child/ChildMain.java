@@ -11,6 +11,8 @@ import io.holdfast.agent.method.OmissionReportingRestore;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.PieceKey;
+import io.holdfast.agent.plan.Isolation;
+import io.holdfast.agent.plan.PlanAction;
 import io.holdfast.agent.proto.v1.ChildTask;
 import io.holdfast.agent.proto.v1.FromChild;
 import io.holdfast.agent.proto.v1.FromChild.Failure;
@@ -81,7 +83,7 @@ public final class ChildMain {
         try {
             Outcome.Builder outcome = runTask();
             last.setOutcome(outcome.setMessage(truncate(outcome.getMessage())));
-        } catch (IOException | RuntimeException | Error e) {
+        } catch (IOException | InterruptedException | RuntimeException | Error e) {
             last.setFailure(toFailure(e));
         }
         sendProgress();
@@ -94,7 +96,17 @@ public final class ChildMain {
         var _ = Uninterruptibles.awaitUninterruptibly(ended, STOP_TIMEOUT);
     }
 
-    private Outcome.Builder runTask() throws IOException {
+    private Outcome.Builder runTask() throws IOException, InterruptedException {
+        if (!task.getIsolatedRun().isEmpty()) {
+            Isolation.requireInside(WireCodec.uuid(task.getIsolatedRun(), "run id"));
+        }
+        if (task.hasAction()) {
+            var _ = new PlanAction(
+                            Path.of(task.getAction().getDataDir()),
+                            task.getAction().getOrder())
+                    .perform();
+            return Outcome.newBuilder();
+        }
         ChunkId header = WireCodec.chunkId(task.getPieceHeader());
         PieceKey key = piece -> Reference.of(piece.root(), task.getRootKey().toByteArray());
         if (task.hasRestore()) {

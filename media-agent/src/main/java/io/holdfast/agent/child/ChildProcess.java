@@ -41,16 +41,21 @@ final class ChildProcess implements AutoCloseable {
     private long startupMillis = -1;
 
     ChildProcess(FrameSource storage, long heapBytes) throws IOException {
+        this(storage, heapBytes, List.of());
+    }
+
+    /** @param entry comes before the child's command line */
+    ChildProcess(FrameSource storage, long heapBytes, List<String> entry) throws IOException {
         this.heapBytes = heapBytes;
-        this.process = new ProcessBuilder(command(heapBytes))
+        this.process = new ProcessBuilder(command(entry, heapBytes))
                 .redirectError(ProcessBuilder.Redirect.INHERIT)
                 .start();
         this.pipe = new ChildPipe(process.getInputStream(), process.getOutputStream());
         this.relay = new FrameRelay(storage, pipe);
     }
 
-    private static List<String> command(long heapBytes) {
-        List<String> command = new ArrayList<>();
+    private static List<String> command(List<String> entry, long heapBytes) {
+        List<String> command = new ArrayList<>(entry);
         command.add(Path.of(System.getProperty("java.home", ""), "bin", "java").toString());
         ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
                 .filter(INHERITED_OPTIONS.asMatchPredicate())
@@ -141,6 +146,11 @@ final class ChildProcess implements AutoCloseable {
     private JobFailed unexpectedExit(ChildTask.Builder task) {
         boolean writes = task.hasRestore() && !task.getRestore().getOrder().getDryRun();
         int code = awaitExit();
+        if (!task.getIsolatedRun().isEmpty()) {
+            return new JobFailed(
+                    "Its process in the test's copy of this machine has ended with exit code %d; the agent's own log may say why"
+                            .formatted(code));
+        }
         return new JobFailed((code == OUT_OF_MEMORY_EXIT_CODE
                         ? "This backup exhausted the %d MiB of the process that read it: its client may be compromised"
                                 .formatted(heapBytes >> 20)

@@ -9,6 +9,8 @@ import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.PieceKey;
 import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.agent.plan.Isolation;
+import io.holdfast.agent.proto.v1.ActionOrder;
 import io.holdfast.agent.proto.v1.ChildTask;
 import io.holdfast.agent.proto.v1.ListEntry;
 import io.holdfast.agent.proto.v1.ListOrder;
@@ -19,17 +21,22 @@ import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 
 /**
- * Runs all work on another client's piece in a {@link ChildProcess}; the agent itself opens only the piece's header. There is
+ * Runs all work on another client's piece, and all work in a test's {@link Isolation}, in a {@link ChildProcess}; the agent itself opens only the piece's header. There is
  * at most one child per running job, plus {@value #MAX_LISTINGS} for listings. Thread-safe.
  */
 public final class ChildProcessJobRunner {
     private static final int MAX_LISTINGS = 2;
     private static final Duration LISTING_PERMIT_TIMEOUT = Duration.ofSeconds(20);
+
+    private static final FrameSource NO_STORAGE = (_, _) -> {
+        throw new IOException("an action reads no backup");
+    };
 
     private final MethodHost host;
     private final Optional<Path> identityDir;
@@ -50,8 +57,10 @@ public final class ChildProcessJobRunner {
      * Like {@link Method#target}, but the returned transfer runs in a child process.
      *
      * @param packageSha256 identifies the method's package; empty for a built-in method
+     * @param isolation where the child runs; empty for this machine
      */
-    public Method.Transfer restore(Method method, String packageSha256, Method.Restore restore) {
+    public Method.Transfer restore(
+            Method method, String packageSha256, Method.Restore restore, Optional<Isolation> isolation) {
         var _ = method.target(restore); // validates the order before the job is accepted
         ChildTask.Restore request = ChildTask.Restore.newBuilder()
                 .setJob(WireCodec.bytes(restore.job()))
@@ -69,13 +78,24 @@ public final class ChildProcessJobRunner {
             ChildTask.Builder task =
                     newTask(storage, restore.key(), restore.header()).setRestore(request);
             task.getRestoreBuilder().setRoom(monitor.room());
-            try (ChildProcess child = new ChildProcess(storage, heapBytes)) {
+            isolation.ifPresent(copy -> task.setIsolatedRun(WireCodec.bytes(copy.run())));
+            try (ChildProcess child = new ChildProcess(
+                    storage, heapBytes, isolation.map(Isolation::entry).orElse(List.of()))) {
                 Outcome.Builder outcome = child.run(task, monitor, _ -> {});
                 return restore.order().getDryRun()
                         ? outcome
                         : outcome.setFirstByteMillis(child.startupMillis() + outcome.getFirstByteMillis());
             }
         };
+    }
+
+    /** Runs a hook or a check in a test's copy of this machine. */
+    public void act(Isolation isolation, ActionOrder order) throws IOException {
+        ChildTask.Builder task = ChildTask.newBuilder().setIsolatedRun(WireCodec.bytes(isolation.run()));
+        task.getActionBuilder().setOrder(order).setDataDir(host.dataDir().toString());
+        try (ChildProcess child = new ChildProcess(NO_STORAGE, heapBytes, isolation.entry())) {
+            var _ = child.run(task, new JobMonitor((_, _, _) -> {}), _ -> {});
+        }
     }
 
     /** Compares a fully restored folder with its piece, and logs an error for each difference. */

@@ -18,6 +18,7 @@ import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.piece.PieceWriter;
 import io.holdfast.agent.piece.RemoteStorage;
 import io.holdfast.agent.piece.UploadRateLimiter;
+import io.holdfast.agent.plan.Isolations;
 import io.holdfast.agent.proto.v1.BackupOrder;
 import io.holdfast.agent.proto.v1.FindStore;
 import io.holdfast.agent.proto.v1.Grant;
@@ -50,6 +51,7 @@ import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
@@ -69,6 +71,7 @@ final class JobTaskFactory {
     private final HookedBackupRunner hookedRunner;
     private final OwnerRestoreFolders ownerRestores;
     private final ChildProcessJobRunner childRunner;
+    private final Isolations isolations;
     private final boolean isRescueSystem;
     private final UploadRateLimiter rateLimiter = new UploadRateLimiter(System::nanoTime);
 
@@ -77,7 +80,9 @@ final class JobTaskFactory {
             MethodRegistry methods,
             HookedBackupRunner hookedRunner,
             ChildProcessJobRunner childRunner,
+            Isolations isolations,
             boolean isRescueSystem) {
+        this.isolations = isolations;
         this.isRescueSystem = isRescueSystem;
         this.childRunner = childRunner;
         this.options = options;
@@ -247,9 +252,11 @@ final class JobTaskFactory {
         Method.Transfer transfer = ownerRestores.wrap(
                 input,
                 restore,
-                restoreOrder.hasGrant()
-                        ? childRunner.restore(method, methods.packageOf(method), restore)
-                        : new OmissionReportingRestore(method, restore));
+                !restoreOrder.getIsolatedRun().isEmpty()
+                        ? isolated(method, restore)
+                        : restoreOrder.hasGrant()
+                                ? childRunner.restore(method, methods.packageOf(method), restore, Optional.empty())
+                                : new OmissionReportingRestore(method, restore));
         TicketBody ticket = JobTickets.parseUnverified(order.getTicket());
         long orderNanos = System.nanoTime();
         JobTask work = monitor -> {
@@ -273,6 +280,28 @@ final class JobTaskFactory {
             }
         };
         return explainStorageErrors(storage, work);
+    }
+
+    /** The order is a dry run for this machine and for the cluster's records, and a real restore only in the test's copy. */
+    private Method.Transfer isolated(Method method, Method.Restore dryRun) {
+        UUID run = WireCodec.uuid(dryRun.order().getIsolatedRun(), "run id");
+        Identifier output = dryRun.output();
+        Method.Restore real = new Method.Restore(
+                output.withParams(output.params().stream()
+                        .filter(param -> !param.equals(RestoreSpec.Flag.DRY_RUN.param()))
+                        .toList()),
+                dryRun.job(),
+                dryRun.piece(),
+                dryRun.header(),
+                dryRun.key(),
+                dryRun.order().toBuilder().setDryRun(false).build());
+        return (storage, monitor) -> {
+            Outcome.Builder outcome = childRunner
+                    .restore(method, methods.packageOf(method), real, Optional.of(isolations.require(run)))
+                    .run(storage, monitor);
+            return outcome.setMessage(
+                    "In isolation: " + (outcome.getMessage().isEmpty() ? "restored" : outcome.getMessage()));
+        };
     }
 
     /** Opens a storage session for reading the pieces named in the store's ticket. */

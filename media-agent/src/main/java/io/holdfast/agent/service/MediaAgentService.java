@@ -22,6 +22,7 @@ import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.PieceKey;
 import io.holdfast.agent.piece.RemoteStorage;
+import io.holdfast.agent.plan.Isolations;
 import io.holdfast.agent.proto.v1.AcknowledgeReply;
 import io.holdfast.agent.proto.v1.AcknowledgeRequest;
 import io.holdfast.agent.proto.v1.ActionOrder;
@@ -40,6 +41,7 @@ import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.proto.v1.FindOrder;
 import io.holdfast.agent.proto.v1.FindReply;
 import io.holdfast.agent.proto.v1.Grant;
+import io.holdfast.agent.proto.v1.IsolateOrder;
 import io.holdfast.agent.proto.v1.JobEvent;
 import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.LendOrder;
@@ -122,6 +124,7 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase i
 
     private final MethodRegistry methods;
     private final PackageReceiver packageReceiver;
+    private final Isolations isolations;
     private final PlanActions planActions;
     private final Thread undoExpiry;
 
@@ -175,13 +178,15 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase i
         JobStateStore jobStateStore = JobStateStore.open(options.dataDir().resolve("jobs"));
         MethodHost host = new MethodHost(options.version(), options.dataDir(), options.workers(), options.clock());
         this.childRunner = new ChildProcessJobRunner(host, options.tls().folder(), options.childHeapBytes());
+        this.isolations = new Isolations(home);
         this.taskFactory = new JobTaskFactory(
                 options,
                 methods,
                 new HookedBackupRunner(new HookRunner(options.dataDir().resolve("hooks")), jobStateStore),
                 childRunner,
+                isolations,
                 rescueSystem.isPresent());
-        this.planActions = new PlanActions(home);
+        this.planActions = new PlanActions(home, isolations, childRunner);
         this.jobs = new AgentJobRunner(jobStateStore, taskFactory);
         this.packageReceiver = new PackageReceiver(host, options.tls(), methods, jobs);
         this.undoExpiry = Thread.ofVirtual().name("undo-expiry").start(this::expireUndoFolders);
@@ -363,6 +368,15 @@ public final class MediaAgentService extends MediaAgentGrpc.MediaAgentImplBase i
                 order.getContext(),
                 reply,
                 (_, _, send) -> send.accept(planActions.start(order).join()));
+    }
+
+    @Override
+    public void isolate(IsolateOrder order, StreamObserver<ActionReply> reply) {
+        respondWithStream(
+                "isolating a test",
+                order.getContext(),
+                reply,
+                (_, monitor, send) -> isolations.hold(order, monitor, send));
     }
 
     @Override

@@ -1,4 +1,4 @@
-package io.holdfast.agent.service;
+package io.holdfast.agent.plan;
 
 import io.holdfast.standard.Endpoint;
 import java.io.IOException;
