@@ -13,9 +13,11 @@ import java.util.stream.Collectors;
  * The typed view of a resource of type {@code plan}: the order in which clients are recovered and started.
  *
  * @param trusted whether its dumps, base backups and guests may be loaded on the client's other machine
- * @param testSchedule the name of the schedule on which it is tested
+ * @param testSchedule the name of the schedule on which it is tested, instead of weekly
+ * @param autoTest whether it is tested weekly and after each change
  */
-public record PlanResource(String name, List<PlanStep> steps, boolean trusted, Optional<String> testSchedule) {
+public record PlanResource(
+        String name, List<PlanStep> steps, boolean trusted, Optional<String> testSchedule, boolean autoTest) {
     /** The plan that covers all critical clients, unless a resource has this name. */
     public static final String CRITICAL = "critical";
 
@@ -23,7 +25,8 @@ public record PlanResource(String name, List<PlanStep> steps, boolean trusted, O
     public static final String STEPS_KEY = "steps";
 
     public static final String TEST_SCHEDULE_KEY = "testSchedule";
-    static final List<String> FIELDS = List.of(STEPS_KEY, "trusted", TEST_SCHEDULE_KEY);
+    public static final String AUTO_TEST_KEY = "autoTest";
+    static final List<String> FIELDS = List.of(STEPS_KEY, "trusted", TEST_SCHEDULE_KEY, AUTO_TEST_KEY);
     private static final int MAX_STEPS = 100;
 
     public PlanResource {
@@ -59,6 +62,11 @@ public record PlanResource(String name, List<PlanStep> steps, boolean trusted, O
                 .toList();
     }
 
+    /** A digest of all that decides what a run does. */
+    public String definition() {
+        return Sha256.hex(trusted + steps.stream().map(PlanStep::toJson).collect(Collectors.joining()));
+    }
+
     public static PlanResource of(Resource resource) {
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.PLAN);
         return new PlanResource(
@@ -68,7 +76,8 @@ public record PlanResource(String name, List<PlanStep> steps, boolean trusted, O
                         .map(line -> info.parse(STEPS_KEY, line, PlanStep::parse))
                         .toList(),
                 BackupRules.parseFlag(info, "trusted"),
-                info.optional(TEST_SCHEDULE_KEY));
+                info.optional(TEST_SCHEDULE_KEY),
+                info.optional(AUTO_TEST_KEY).isEmpty() || BackupRules.parseFlag(info, AUTO_TEST_KEY));
     }
 
     public Resource toResource(UUID id) {
@@ -76,6 +85,9 @@ public record PlanResource(String name, List<PlanStep> steps, boolean trusted, O
         info.put(STEPS_KEY, steps.stream().map(PlanStep::toJson).collect(Collectors.joining("\n")));
         if (trusted) {
             info.put("trusted", "true");
+        }
+        if (!autoTest) {
+            info.put(AUTO_TEST_KEY, "false");
         }
         testSchedule.ifPresent(schedule -> info.put(TEST_SCHEDULE_KEY, schedule));
         return ResourceInfo.newResource(id, Resource.Type.PLAN, name, info);

@@ -5,11 +5,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * A step of a recovery plan. Each hook is a program in the folder {@code hooks} of every client's agent.
  *
  * @param members what it brings up to date
+ * @param options what the restores of some sources get besides
+ * @param prepare the hook that runs before the restores, as to start the server of a dump
  * @param start the hook that starts the application
  * @param check what shows that the application runs, as {@link Check#parse} reads it
  * @param stop the hook that stops all writing before the last backup
@@ -19,17 +22,22 @@ import java.util.TreeMap;
 public record PlanStep(
         String name,
         List<Member> members,
+        List<RestoreOptions> options,
+        Optional<String> prepare,
         Optional<String> start,
         Optional<String> check,
         Optional<String> stop,
         Optional<String> shutdown,
         Duration timeout) {
-    /** The key of the members; the only one whose value is a list. */
     public static final String MEMBERS_KEY = "restore";
+    private static final String OPTIONS_KEY = "options";
+
+    /** The keys whose values are lists. */
+    public static final List<String> LIST_KEYS = List.of(MEMBERS_KEY, OPTIONS_KEY);
 
     /** The keys of a step, in display order. */
     public static final List<String> KEYS =
-            List.of("name", MEMBERS_KEY, "start", "check", "stop", "shutdown", "timeout");
+            List.of("name", MEMBERS_KEY, OPTIONS_KEY, "prepare", "start", "check", "stop", "shutdown", "timeout");
 
     public static final Duration DEFAULT_TIMEOUT = Duration.ofMinutes(5);
     private static final Duration MAX_TIMEOUT = Duration.ofDays(1);
@@ -85,10 +93,11 @@ public record PlanStep(
     public PlanStep {
         ResourceInfo.requireText("step name", name);
         members = List.copyOf(members);
+        options = List.copyOf(options);
         if (members.isEmpty()) {
             throw new FormatException("step", name, "'" + MEMBERS_KEY + "' with a client or a source");
         }
-        List.of(start, stop, shutdown).forEach(hook -> hook.ifPresent(BackupRules::requireProgram));
+        List.of(prepare, start, stop, shutdown).forEach(hook -> hook.ifPresent(BackupRules::requireProgram));
         var _ = check.map(Check::parse);
         if (timeout.toSeconds() < 1 || timeout.compareTo(MAX_TIMEOUT) > 0) {
             throw new FormatException("timeout", TimeSpan.of(timeout), "1s to 1d");
@@ -98,7 +107,22 @@ public record PlanStep(
     /** A step without hooks and without a check. */
     public static PlanStep of(String name, List<Member> members) {
         return new PlanStep(
-                name, members, Optional.empty(), Optional.empty(), Optional.empty(), Optional.empty(), DEFAULT_TIMEOUT);
+                name,
+                members,
+                List.of(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                Optional.empty(),
+                DEFAULT_TIMEOUT);
+    }
+
+    /** The names of all of its hooks. */
+    public List<String> hooks() {
+        return Stream.of(prepare, start, check.filter(text -> Check.parse(text) instanceof Check.Hook), stop, shutdown)
+                .flatMap(Optional::stream)
+                .toList();
     }
 
     /** Reads a JSON object with the {@link #KEYS}. */
@@ -111,6 +135,13 @@ public record PlanStep(
                         .map(JsonView::string)
                         .map(Member::parse)
                         .toList(),
+                json.has(OPTIONS_KEY)
+                        ? json.list(OPTIONS_KEY).stream()
+                                .map(JsonView::string)
+                                .map(RestoreOptions::parse)
+                                .toList()
+                        : List.of(),
+                json.optional("prepare").map(JsonView::string),
                 json.optional("start").map(JsonView::string),
                 json.optional("check").map(JsonView::string),
                 json.optional("stop").map(JsonView::string),
@@ -127,6 +158,12 @@ public record PlanStep(
         fields.put("name", Json.of(name));
         fields.put(
                 MEMBERS_KEY, Json.strings(members.stream().map(Member::toString).toList()));
+        if (!options.isEmpty()) {
+            fields.put(
+                    OPTIONS_KEY,
+                    Json.strings(options.stream().map(RestoreOptions::toString).toList()));
+        }
+        prepare.ifPresent(text -> fields.put("prepare", Json.of(text)));
         start.ifPresent(text -> fields.put("start", Json.of(text)));
         check.ifPresent(text -> fields.put("check", Json.of(text)));
         stop.ifPresent(text -> fields.put("stop", Json.of(text)));

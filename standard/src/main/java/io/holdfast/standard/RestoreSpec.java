@@ -38,6 +38,12 @@ public record RestoreSpec(
     /** The param of the input of a plan's or a warm copy's restore. It names the client's source, which is written to its own place. */
     public static final String SOURCE_PARAM = "of";
 
+    /** The param of the input of a dry run that is a real restore in a test's copy of its machine. It names the test. */
+    public static final String ISOLATED_PARAM = "isolated";
+
+    /** The param of the input of a dry run that stands for the restore of a backup which the client's other machine has yet to make. */
+    public static final String IN_ADVANCE_PARAM = "in-advance";
+
     private static final String OVERWRITE_KEY = "overwrite";
     private static final String FROM_KEY = "from";
     private static final String INCLUDE_KEY = "include";

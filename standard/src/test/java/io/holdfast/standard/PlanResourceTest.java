@@ -19,7 +19,8 @@ class PlanResourceTest {
                         .map(text -> PlanStep.of("step " + text, List.of(Member.parse(text))))
                         .toList(),
                 true,
-                Optional.of("weekly"));
+                Optional.of("weekly"),
+                false);
     }
 
     @Test
@@ -33,6 +34,37 @@ class PlanResourceTest {
     void aSourceIsInOneStepOnly() {
         for (String[] members : new String[][] {{"a", "a:/srv"}, {"a:/srv", "a"}, {"a:/srv", "a:/srv/"}}) {
             assertThatThrownBy(() -> plan(members)).hasMessageContaining("one step only");
+        }
+    }
+
+    @Test
+    void aStepSaysHowASourceIsRestored() {
+        PlanStep step = PlanStep.parse("""
+                {"name": "a", "restore": ["a"], "prepare": "db",
+                 "options": ["mariadb://crm?shared,trusted", "/srv/a?b/?numeric-owners", "pgbase://main?preload:x"]}""");
+        assertThat(PlanStep.parse(step.toJson())).isEqualTo(step);
+
+        RestoreOptions dump = step.options().getFirst();
+        assertThat(dump.isFor("mariadb://crm?server:a")).isTrue();
+        assertThat(dump.isFor("mariadb://crm2")).isFalse();
+        assertThat(dump.addTo(RestoreSpec.to("mariadb://crm?server:a,overwrite")))
+                .isEqualTo(RestoreSpec.to("mariadb://crm?server:a,shared,overwrite,trusted"));
+        assertThat(step.options().get(1).addTo(RestoreSpec.to("/srv/a?b")))
+                .isEqualTo(RestoreSpec.to("/srv/a?b").with(RestoreSpec.Flag.NUMERIC_OWNERS));
+    }
+
+    @Test
+    void optionsChangeNeitherWhatIsRestoredNorWhere() {
+        for (String bad : List.of(
+                "shared",
+                "mariadb://crm",
+                "/srv?shared",
+                "/srv?include:a",
+                "mariadb://crm?server:other",
+                "mariadb://crm?dry-run",
+                "mariadb://crm?overwrite",
+                "pgbase://main?until:2026-01-01T00:00:00Z")) {
+            assertThatThrownBy(() -> RestoreOptions.parse(bad)).as(bad).isInstanceOf(FormatException.class);
         }
     }
 

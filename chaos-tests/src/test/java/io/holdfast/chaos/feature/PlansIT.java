@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Warm stand-ins and recovery plans for files. Each agent has its own disk at the source's path, by a mount namespace. Needs root. */
@@ -85,7 +86,8 @@ class PlansIT {
         cluster.sh("echo 2 >>local/orders; rm -r local/d1");
         backUpAndAwait(State.CURRENT);
         cluster.sh("diff -r local dr");
-        assertThat(cluster.says(0, "plan", "test", "shop")).contains("Would restore 0 files");
+        assertThat(cluster.says(0, "plan", "test", "shop"))
+                .contains("start crit app: Ran in isolation", "Ready: about");
         cluster.says(3, "plan", "run", "shop", "--yes");
         assertThat(cluster.folder.resolve("hooks.log")).doesNotExist();
 
@@ -123,7 +125,7 @@ class PlansIT {
                 .anyMatch(
                         saved -> cluster.says(0, "ls", saved.piece().toString()).contains("late"));
 
-        awaitCopy(State.STOPPED);
+        awaitCopy(State.CURRENT);
         cluster.sh("echo after the move >dr/late");
         assertThat(cluster.says(0, "client", "warm", "crit", "--overwrite", "--dry-run"))
                 .contains("late", "1 would be removed");
@@ -131,6 +133,34 @@ class PlansIT {
         cluster.sh("echo 5 >>local/orders");
         backUpAndAwait(State.CURRENT);
         cluster.sh("diff -r local dr");
+    }
+
+    @Test
+    @Tag("gate")
+    void aTestRunsTheHooksOnAThrowawayCopyAndAFailedMoveTurnsBack() throws Exception {
+        cluster.says(0, "client", "set", "crit", "--warm", "false", "--yes");
+        cluster.sh("""
+                cp -a dr before; echo 2 >>local/orders
+                sed -i "2i test -z \\$HOLDFAST_TEST || { grep -q 2 $PWD/source/orders && rm -rf $PWD/source/d1; } || exit 9" cluster/agents/crit-dr/data/hooks/app
+                """);
+        cluster.backup();
+        cluster.awaitAllProtected();
+
+        assertThat(cluster.says(0, "plan", "test", "shop")).contains("check crit app: Passed in isolation");
+        cluster.sh("diff -r before dr; test ! -e hooks.log");
+        cluster.await(() -> cluster.sh("ls cluster/agents/crit-dr/data/isolation"), String::isEmpty);
+
+        cluster.sh("mv cluster/agents/crit-dr/data/hooks/app .");
+        assertThat(cluster.says(1, "plan", "run", "shop", "--to", "dr", "--yes"))
+                .contains("There is no program app", "production was not stopped");
+        assertThat(cluster.says(0, "plan", "list")).contains("There is no program app");
+        assertThat(cluster.folder.resolve("hooks.log")).doesNotExist();
+
+        cluster.sh(
+                "mv app cluster/agents/crit-dr/data/hooks; sed -i '2i test $HOLDFAST_ACTION = stop && exit 1' cluster/agents/crit-local/data/hooks/app");
+        assertThat(cluster.says(1, "plan", "retry", "shop")).contains("is FAILED", "their start hooks have run again");
+        assertThat(cluster.folder.resolve("hooks.log")).hasContent("stop dr\nstart local\ncheck local");
+        assertThat(cluster.holdfast.status().activeSite()).isEqualTo("local");
     }
 
     @Test

@@ -268,7 +268,9 @@ final class SmallCluster implements AutoCloseable {
     /** Any command. @return what it printed as its result */
     String says(int exit, String... args) {
         CliDriver.Result said = holdfast.execute(args);
-        assertThat(said.exit()).as(String.join(" ", args) + ": " + said.err()).isEqualTo(exit);
+        assertThat(said.exit())
+                .as("%s: %s%s", String.join(" ", args), said.err(), said.out())
+                .isEqualTo(exit);
         return said.out();
     }
 

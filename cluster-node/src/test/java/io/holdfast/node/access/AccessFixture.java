@@ -105,7 +105,7 @@ final class AccessFixture implements ApprovalClusterAccess {
     /** Adds a plan with one client, named like it, and a run of it. */
     void addPlanWithRun(String client) {
         PlanStep step = PlanStep.of("all", List.of(PlanStep.Member.parse(client)));
-        cluster.put(new PlanResource(client, List.of(step), false, Optional.empty()).toResource(new UUID(9, 4)));
+        cluster.put(new PlanResource(client, List.of(step), false, Optional.empty(), true).toResource(new UUID(9, 4)));
         PlanRun run = RunPlanner.plan(cluster.lookup(), planStart(client, null), "ada", Moment.of(1));
         cluster.apply(new RunStore.Stored(run, StateCommand.MUST_NOT_EXIST).update(run));
     }

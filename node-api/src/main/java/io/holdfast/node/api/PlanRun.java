@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param site where the clients are to run
  * @param epoch in which it runs; only its own switchover changes that
  * @param tasks in the order of their stages
+ * @param definition a digest of the plan as it was then
  */
 public record PlanRun(
         PlanApi.PlanStart request,
@@ -24,7 +26,8 @@ public record PlanRun(
         Moment started,
         @Nullable Moment ended,
         List<Stage> stages,
-        List<Task> tasks) {
+        List<Task> tasks,
+        @Nullable String definition) {
     public PlanRun {
         stages = List.copyOf(stages);
         tasks = List.copyOf(tasks);
@@ -38,7 +41,7 @@ public record PlanRun(
         COMPLETE,
         /** It has ended, but a task was skipped or has a warning, or a test missed an RTO. */
         COMPLETE_WITH_WARNINGS,
-        /** A task of a test or of a dry run has failed. */
+        /** A task of a test or of a dry run has failed, or a move has turned back. */
         FAILED,
         CANCELLED;
 
@@ -67,6 +70,16 @@ public record PlanRun(
         SHUTDOWN,
         WARM,
         SWITCHOVER,
+        /** Marks where a move has given up. The tasks after it start the old machines again. */
+        TURN_BACK,
+        /** Asks whether a machine answers and has the subject's hooks; without a client, whether the sites allow a move. */
+        PROBE,
+        /** Makes the throwaway copy of a machine in which a test restores, starts and checks. */
+        ISOLATE,
+        /** Runs a prepare hook. */
+        PREPARE,
+        /** The dry run of a later restore. */
+        PREVIEW,
         RESTORE,
         /** Runs a start hook, or starts a guest. */
         START,
@@ -76,6 +89,15 @@ public record PlanRun(
 
         public boolean stops() {
             return this == STOP || this == SHUTDOWN;
+        }
+
+        public boolean starts() {
+            return this == PREPARE || this == START || this == CHECK;
+        }
+
+        /** Whether it only comes before the work of a run. */
+        public boolean isPreflight() {
+            return this == PROBE || this == ISOLATE || this == PREVIEW;
         }
 
         public String words() {
@@ -139,6 +161,20 @@ public record PlanRun(
                     Progress.NONE);
         }
 
+        public Task movedTo(int nextStage, String nextMachine) {
+            return new Task(
+                    nextStage,
+                    kind,
+                    client,
+                    clientName,
+                    nextMachine,
+                    subject,
+                    timeoutSeconds,
+                    early,
+                    attempt,
+                    progress);
+        }
+
         public TaskState state() {
             return progress.state();
         }
@@ -155,12 +191,8 @@ public record PlanRun(
 
         /** As in {@code restore db1 /srv}. */
         public String title() {
-            return ((seeksLateWrites() ? "compare" : leavesUnconfirmedData() ? "leave" : kind.words())
-                            + " "
-                            + clientName
-                            + " "
-                            + subject)
-                    .strip();
+            String verb = seeksLateWrites() ? "compare" : leavesUnconfirmedData() ? "leave" : kind.words();
+            return (verb + " " + (clientName + " " + subject).strip()).strip();
         }
     }
 
@@ -204,15 +236,42 @@ public record PlanRun(
         return tasks.stream().filter(task -> task.stage() == stage).toList();
     }
 
+    public List<Task> tasksOf(Kind kind) {
+        return tasks.stream().filter(task -> task.kind() == kind).toList();
+    }
+
+    public boolean hasTurnedBack() {
+        return !tasksOf(Kind.TURN_BACK).isEmpty();
+    }
+
+    /** The tasks that were to start the old machines again, and have failed. */
+    public List<Task> failedRestarts() {
+        return tasks.stream()
+                .dropWhile(task -> task.kind() != Kind.TURN_BACK)
+                .filter(task -> task.state() == TaskState.FAILED)
+                .toList();
+    }
+
+    /** When the time of a stage begins to count. A recovery has no pre-flight, so that of its test does not count. */
+    private long originOf(int stage) {
+        return tasks.stream()
+                .filter(task -> mode() == RunMode.TEST
+                        && task.stage() < stage
+                        && task.kind().isPreflight())
+                .flatMap(task -> Stream.ofNullable(task.progress().ended()))
+                .mapToLong(Moment::micros)
+                .max()
+                .orElse(started.micros());
+    }
+
     /** The seconds from the run's start to a stage's end; empty until then. */
     public Optional<Double> secondsUntilEndOf(int stage) {
+        long origin = originOf(stage);
         List<Moment> ends =
                 tasksOf(stage).stream().map(task -> task.progress().ended()).toList();
         return ends.stream().anyMatch(Objects::isNull)
                 ? Optional.empty()
-                : ends.stream()
-                        .map(end -> (end.micros() - started.micros()) / 1e6)
-                        .max(Double::compare);
+                : ends.stream().map(end -> (end.micros() - origin) / 1e6).max(Double::compare);
     }
 
     public boolean missesRto(int stage) {
@@ -222,10 +281,14 @@ public record PlanRun(
     }
 
     public PlanRun with(State next, @Nullable Moment end, List<Task> nextTasks) {
-        return new PlanRun(request, by, site, epoch, next, started, end, stages, nextTasks);
+        return new PlanRun(request, by, site, epoch, next, started, end, stages, nextTasks, definition);
+    }
+
+    public PlanRun with(List<Stage> nextStages, List<Task> nextTasks) {
+        return new PlanRun(request, by, site, epoch, state, started, ended, nextStages, nextTasks, definition);
     }
 
     public PlanRun inEpoch(String next) {
-        return new PlanRun(request, by, site, next, state, started, ended, stages, tasks);
+        return new PlanRun(request, by, site, next, state, started, ended, stages, tasks, definition);
     }
 }

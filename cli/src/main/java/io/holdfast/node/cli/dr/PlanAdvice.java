@@ -5,13 +5,17 @@ import io.holdfast.node.api.PlanRun.Kind;
 import io.holdfast.node.api.PlanRun.Task;
 import io.holdfast.node.api.PlanRun.TaskState;
 import io.holdfast.node.api.RunMode;
-import io.holdfast.standard.Site;
+import io.holdfast.node.cli.support.CliFormat;
 import io.holdfast.standard.Source;
+import io.holdfast.standard.TimeSpan;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** What an operator must do after a run of a plan. Pure. */
 final class PlanAdvice {
@@ -24,8 +28,11 @@ final class PlanAdvice {
         switch (run.state()) {
             case RUNNING -> lines.add("Follow it with: holdfast plan runs " + run.id() + " --wait");
             case STOPPED ->
-                lines.add("Remove the cause, then: holdfast plan retry %1$s. Or go on without: holdfast plan skip %1$s"
-                        .formatted(run.id()));
+                lines.add((has(run, task -> task.kind().isPreflight() && task.state() == TaskState.FAILED)
+                                ? "The pre-flight has failed, so production was not stopped. "
+                                : "")
+                        + "Remove the cause, then: holdfast plan retry %1$s. Or go on without: holdfast plan skip %1$s"
+                                .formatted(run.id()));
             case CANCELLED -> {
                 if (run.changesClients()
                         && has(
@@ -38,15 +45,25 @@ final class PlanAdvice {
             case COMPLETE, COMPLETE_WITH_WARNINGS -> {
                 if (run.changesClients()) {
                     addAfterRecovery(run, lines);
+                } else if (run.mode() == RunMode.TEST) {
+                    lines.add(verdictOfTest(run) + " Production and the warm copies are untouched.");
                 }
             }
-            case FAILED -> {}
+            case FAILED -> {
+                if (run.hasTurnedBack()) {
+                    lines.add(
+                            run.failedRestarts().isEmpty()
+                                    ? "Nothing was moved. The old machines stay in service, and their start hooks have run again. Remove the cause, and repeat the move."
+                                    : "Nothing was moved, and the old machines COULD NOT BE STARTED again. Remove the cause, then: holdfast plan run "
+                                            + run.request().plan());
+                }
+            }
         }
         if (!run.request().trusted()
                 && has(
                         run,
                         task -> task.state() == TaskState.FAILED
-                                && task.kind() == Kind.RESTORE
+                                && (task.kind() == Kind.RESTORE || task.kind() == Kind.PREVIEW)
                                 && Source.isNamed(task.subject()))) {
             lines.add("To trust the backups of databases and guests, repeat the first command with --trusted.");
         }
@@ -67,10 +84,22 @@ final class PlanAdvice {
                 task -> task.kind() == Kind.START,
                 "No hook has started %s. Start their applications and database servers yourself.",
                 lines);
-        if (isMove && run.site().equals(Site.LOCAL.word())) {
-            lines.add(
-                    "The stand-ins keep their data. To let a warm one follow again, see what that replaces: holdfast client warm CLIENT --overwrite --dry-run");
+    }
+
+    private static String verdictOfTest(PlanRun test) {
+        if (has(test, task -> task.state() == TaskState.SKIPPED)) {
+            return "Not tested in full, so a run may still fail.";
         }
+        int last = test.stages().size() - 1;
+        return "%s: about %s to recover%s."
+                .formatted(
+                        IntStream.rangeClosed(0, last).anyMatch(test::missesRto) ? "Too slow" : "Ready",
+                        CliFormat.seconds(test.secondsUntilEndOf(last).orElse(0.0)),
+                        test.stages().stream()
+                                .flatMap(stage -> Stream.ofNullable(stage.rtoSeconds()))
+                                .min(Long::compare)
+                                .map(rto -> ", RTO " + TimeSpan.of(Duration.ofSeconds(rto)))
+                                .orElse(""));
     }
 
     /** Adds a line that names the restored clients without such a task, if there are any. */

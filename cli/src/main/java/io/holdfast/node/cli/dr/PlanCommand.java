@@ -175,7 +175,7 @@ public final class PlanCommand {
     @Command(
             name = "test",
             description =
-                    "Test a plan at the passive site while production runs: boot its guests in isolation, load its databases in scratch servers, and compare the times with the RTO.",
+                    "Test a plan at the passive site while production runs: restore, start and check its applications and guests in isolation, and compare the times with the RTO.",
             footer = {"", "Example: holdfast plan test shop --screens /tmp/screens"})
     static final class Test extends ApiCommand {
         @Parameters(index = "0", paramLabel = "PLAN", description = PLAN_HELP)

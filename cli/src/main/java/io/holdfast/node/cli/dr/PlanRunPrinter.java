@@ -93,11 +93,12 @@ final class PlanRunPrinter {
                             ? ""
                             : "; RTO " + TimeSpan.of(Duration.ofSeconds(rto)) + (run.missesRto(i) ? " MISSED" : "")));
             List<Task> listed = tasks.stream()
-                    .filter(task -> tasks.size() <= MAX_LISTED_TASKS
-                            || (task.state() != TaskState.DONE && task.state() != TaskState.WAITING))
+                    .filter(task ->
+                            (tasks.size() <= MAX_LISTED_TASKS && !task.kind().isPreflight())
+                                    || (task.state() != TaskState.DONE && task.state() != TaskState.WAITING))
                     .toList();
             listed.forEach(task -> lines.add(format(task)));
-            if (listed.size() < tasks.size()) {
+            if (listed.size() < tasks.size() && tasks.size() > MAX_LISTED_TASKS) {
                 long done = tasks.stream()
                         .filter(task -> task.state() == TaskState.DONE)
                         .count();

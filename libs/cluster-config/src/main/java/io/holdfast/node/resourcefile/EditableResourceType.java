@@ -232,13 +232,17 @@ public enum EditableResourceType {
             required(
                     PlanResource.STEPS_KEY,
                     "JSON...",
-                    "A step, with the keys name, restore, start, check, stop, shutdown and timeout. May be repeated. In a file for apply, a YAML list."),
+                    "A step, with the keys name, restore, options, prepare, start, check, stop, shutdown and timeout. May be repeated. In a file for apply, a YAML list."),
             optional(
                     "trusted",
                     BOOLEAN_LABEL,
                     "Its dumps, base backups and guests may be loaded on each client's other machine. They can run code there."),
-            reference(PlanResource.TEST_SCHEDULE_KEY, Resource.Type.SCHEDULE, "When it is tested.")
-                    .asOptional()),
+            reference(PlanResource.TEST_SCHEDULE_KEY, Resource.Type.SCHEDULE, "When it is tested, instead of weekly.")
+                    .asOptional(),
+            optional(
+                    PlanResource.AUTO_TEST_KEY,
+                    BOOLEAN_LABEL,
+                    "It is tested weekly, and after each change. Default: true.")),
     OWNER(
             Resource.Type.OWNER,
             "owners",

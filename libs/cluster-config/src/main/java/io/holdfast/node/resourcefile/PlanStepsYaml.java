@@ -30,12 +30,22 @@ final class PlanStepsYaml {
         for (YamlSection step : plan.sections(PlanResource.STEPS_KEY)) {
             SortedMap<String, Json> fields = new TreeMap<>();
             for (String key : PlanStep.KEYS) {
-                if (!key.equals(PlanStep.MEMBERS_KEY)) {
+                boolean isMembers = key.equals(PlanStep.MEMBERS_KEY);
+                if (!PlanStep.LIST_KEYS.contains(key)) {
                     step.text(key, key.equals("name"), "a text").ifPresent(text -> fields.put(key, Json.of(text)));
                 } else if (step.isList(key)) {
-                    fields.put(key, Json.strings(step.list(key, true, "clients or sources", text -> !text.isBlank())));
+                    fields.put(
+                            key,
+                            Json.strings(step.list(
+                                    key,
+                                    isMembers,
+                                    isMembers ? "clients or sources" : "sources with options",
+                                    text -> !text.isBlank())));
                 } else {
-                    step.text(key, true, "a client, a source, or a list of them")
+                    step.text(
+                                    key,
+                                    isMembers,
+                                    (isMembers ? "a client, a source" : "SOURCE?OPTION") + ", or a list of them")
                             .ifPresent(text -> fields.put(key, Json.strings(List.of(text))));
                 }
             }
@@ -71,7 +81,7 @@ final class PlanStepsYaml {
                         .filter(step::has)
                         .map(key -> new NodeTuple(
                                 scalar(key),
-                                key.equals(PlanStep.MEMBERS_KEY)
+                                PlanStep.LIST_KEYS.contains(key)
                                         ? new SequenceNode(
                                                 Tag.SEQ,
                                                 step.list(key).stream()

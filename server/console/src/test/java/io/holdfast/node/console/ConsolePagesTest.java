@@ -289,7 +289,8 @@ class ConsolePagesTest extends HostedConsole {
                 FakeNodeApi.NOON,
                 null,
                 List.of(),
-                List.of(tasks));
+                List.of(tasks),
+                null);
     }
 
     @Test

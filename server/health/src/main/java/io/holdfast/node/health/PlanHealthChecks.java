@@ -25,6 +25,7 @@ public final class PlanHealthChecks {
         List<Fact> facts = new ArrayList<>();
         WarmCopies.views(queries, nowMicros).forEach(copy -> factOf(copy).ifPresent(facts::add));
         Set<String> tested = new HashSet<>();
+        Set<String> ran = new HashSet<>();
         for (RunStore.Stored stored : RunStore.all(queries.state())) {
             PlanRun run = stored.run();
             String plan = run.request().plan();
@@ -34,6 +35,17 @@ public final class PlanHealthChecks {
                         "plan " + plan,
                         "The run of plan %s has stopped. %s".formatted(plan, firstFailure(run)),
                         "holdfast plan runs " + run.id()));
+            } else if (run.changesClients()) {
+                if (ran.add(plan) && !run.failedRestarts().isEmpty()) {
+                    facts.add(Fact.stated(
+                            "plan-stopped",
+                            "plan " + plan,
+                            "The move of plan %s has failed, and could not start its old machines again. Failed: %s"
+                                    .formatted(
+                                            plan,
+                                            run.failedRestarts().getFirst().title()),
+                            "holdfast plan run " + plan));
+                }
             } else if (run.mode() == RunMode.TEST
                     && run.state().hasEnded()
                     && run.state() != PlanRun.State.CANCELLED
@@ -69,13 +81,21 @@ public final class PlanHealthChecks {
             return Optional.of(
                     failedTest(test, "The last test of plan %s has failed. %s".formatted(plan, firstFailure(test))));
         }
-        return IntStream.range(0, test.stages().size())
+        Optional<Fact> untested = test.tasksOf(PlanRun.Kind.ISOLATE).stream()
+                .filter(task -> task.state() == PlanRun.TaskState.SKIPPED)
+                .map(task -> failedTest(
+                        test,
+                        "The last test of plan %s has not started its applications. Client %s: %s"
+                                .formatted(
+                                        plan, task.clientName(), task.progress().message())))
+                .findFirst();
+        return untested.or(() -> IntStream.range(0, test.stages().size())
                 .filter(test::missesRto)
                 .mapToObj(stage -> failedTest(
                         test,
                         "In the last test of plan %s, step '%s' has missed its RTO"
                                 .formatted(plan, test.stages().get(stage).name())))
-                .findFirst();
+                .findFirst());
     }
 
     private static String firstFailure(PlanRun run) {

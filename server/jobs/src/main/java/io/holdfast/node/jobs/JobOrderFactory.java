@@ -54,7 +54,9 @@ public final class JobOrderFactory {
         CatalogRow row = rpcClients.catalogRow(queries, piece);
         JobOrder order = restoreOrder(queries, job, row.record(), row.header(), rpcClients.context());
         // A dry run of a database restore needs content: it reads the dump's metadata.
-        boolean namesOnly = order.getRestore().getDryRun() && !Source.isNamed(Source.place(job.output()));
+        boolean namesOnly = order.getRestore().getDryRun()
+                && order.getRestore().getIsolatedRun().isEmpty()
+                && !Source.isNamed(Source.place(job.output()));
         return withTicket(
                 rpcClients,
                 order,
@@ -162,8 +164,9 @@ public final class JobOrderFactory {
                 .addAllInclude(spec.include())
                 .setOverwrite(RestoreOrder.Overwrite.valueOf(spec.overwrite().name()))
                 .setRevoked(queries.state().revokedSince().test(row.client(), row.backupTimeMicros()))
-                .setElsewhere(NamedSourcePlanner.isCrossMachineRestore(
-                        row, job, JobPlanner.clientOf(queries, job).view()))
+                .setElsewhere(job.input().param(RestoreSpec.IN_ADVANCE_PARAM).isPresent()
+                        || NamedSourcePlanner.isCrossMachineRestore(
+                                row, job, JobPlanner.clientOf(queries, job).view()))
                 .addAllOwnSource(NamedSourcePlanner.ownDatabasesAtTarget(queries, row, job))
                 .setByPlan(job.input().param(RestoreSpec.SOURCE_PARAM).isPresent())
                 .setDryRun(spec.has(Flag.DRY_RUN));
@@ -171,6 +174,9 @@ public final class JobOrderFactory {
         if (!spec.from().isEmpty()) {
             restore.setFrom(spec.from());
         }
+        job.input()
+                .param(RestoreSpec.ISOLATED_PARAM)
+                .ifPresent(run -> restore.setIsolatedRun(WireCodec.bytes(UUID.fromString(run))));
         UndoPlanner.addTo(restore, queries.state(), job);
         spec.grant().ifPresent(grant -> restore.setGrant(JobPlanner.parseGrant(grant)));
         StateQueries machine = JobMachine.addressResolver(queries, job);

@@ -1,5 +1,6 @@
 package io.holdfast.node.plans;
 
+import com.google.common.base.Stopwatch;
 import io.holdfast.modeswitch.EpochChangeKind;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Moment;
@@ -8,17 +9,11 @@ import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.api.PlanRun.Task;
 import io.holdfast.node.api.PlanRun.TaskState;
 import io.holdfast.node.api.RunMode;
-import io.holdfast.node.state.MachineFiles;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;
-import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.Deed;
-import io.holdfast.standard.PlanResource;
-import io.holdfast.standard.Resource;
-import io.holdfast.standard.ScheduleResource;
-import io.holdfast.standard.Site;
-import java.time.Instant;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -41,13 +36,17 @@ import org.slf4j.LoggerFactory;
 public final class PlanRunner implements Runnable {
     private static final Logger LOG = LoggerFactory.getLogger(PlanRunner.class);
     private static final long SAVE_INTERVAL_MICROS = 1_000_000;
+    private static final Duration SCHEDULE_INTERVAL = Duration.ofSeconds(5);
+    private static final String SCHEDULE = "schedule";
     private static final long MAX_PAUSE_MILLIS = 100;
 
     private final PlanContext context;
     private final Runnable keepAwake;
     private final Semaphore endedTasks = new Semaphore(0);
     private final Map<UUID, Active> activeRuns = new HashMap<>();
-    private final Map<String, Instant> lastScheduledTests = new HashMap<>();
+    private final TestSchedule testSchedule = new TestSchedule();
+    private final Stopwatch uptime = Stopwatch.createStarted();
+    private Duration nextLookAtSchedule = Duration.ZERO;
 
     /** A run with the results that are not saved yet. */
     private static final class Active {
@@ -116,6 +115,13 @@ public final class PlanRunner implements Runnable {
             return;
         }
         active.run = current.get();
+        if (hasLostIsolation(active)) {
+            cancelJobs(context, active.run);
+            save(
+                    active,
+                    RunRules.cancel(active.run, "Cancelled, because its isolation has ended with the leader", now));
+            return;
+        }
         PlanRun next = RunRules.settle(withReadyTasksBegun(withResults(active), now), now);
         if (!next.equals(stored.run())
                 && (next.state() != stored.run().state()
@@ -130,6 +136,11 @@ public final class PlanRunner implements Runnable {
                 active.workers.computeIfAbsent(i, index -> TaskWorker.start(context, next, index, endedTasks::release));
             }
         }
+    }
+
+    private static boolean hasLostIsolation(Active active) {
+        return active.workers.isEmpty()
+                && active.run.tasksOf(PlanRun.Kind.ISOLATE).stream().anyMatch(task -> task.state() == TaskState.DONE);
     }
 
     /** For a run that may have no workers here. A failover ends its jobs in the cluster state, but a guest's test would go on and hold the warm copy. */
@@ -196,78 +207,55 @@ public final class PlanRunner implements Runnable {
         }
     }
 
-    /** A test that was missed while no node led is made up for, unless the plan was never tested. */
     private void startScheduledTests(StateQueries queries) {
-        ClusterState state = queries.state();
-        for (VersionedResource stored : state.resources(Resource.Type.PLAN)) {
-            String name = stored.resource().name();
-            Optional<ScheduleResource> schedule = Optional.ofNullable(
-                            stored.resource().info().get(PlanResource.TEST_SCHEDULE_KEY))
-                    .flatMap(text -> state.resource(Resource.Type.SCHEDULE, text))
-                    .map(found -> ScheduleResource.of(found.resource()));
-            if (schedule.isEmpty() || queries.activeSite() != Site.LOCAL) {
-                lastScheduledTests.remove(name);
-                continue;
-            }
-            Instant now = context.clock().instant();
-            Optional<PlanRun> last = RunStore.tests(state, name).findFirst();
-            Instant since = lastScheduledTests.computeIfAbsent(
-                    name,
-                    _ -> last.map(run -> Instant.ofEpochMilli(run.started().micros() / 1000))
-                            .orElse(now));
-            if (last.filter(run -> !run.state().hasEnded()).isPresent()
-                    || schedule.get()
-                            .cron()
-                            .next(since.atZone(schedule.get().zone()))
-                            .toInstant()
-                            .isAfter(now)) {
-                continue;
-            }
-            lastScheduledTests.put(name, now);
+        if (uptime.elapsed().compareTo(nextLookAtSchedule) < 0) {
+            return;
+        }
+        nextLookAtSchedule = uptime.elapsed().plus(SCHEDULE_INTERVAL);
+        for (String name : testSchedule.takeDue(queries, context.clock().instant(), uptime.elapsed())) {
             try {
                 var request = new PlanApi.PlanStart(
                         context.newId(), name, true, null, false, null, false, false, null, false);
-                var _ = start(context, request, "schedule");
+                var _ = start(context, request, SCHEDULE);
             } catch (ApiException e) {
                 LOG.warn("Plan {} is not tested: {}", name, e.getMessage());
             }
         }
     }
 
-    /** Production must not be stopped for a restore that will be refused, as for a mistyped time. */
+    /** A mistyped time is refused at once, and the WAL up to a right one is listed before the pre-flight needs it. */
     private static void requireBackupsBeforeStop(PlanContext context, PlanRun run) {
-        boolean isMove = run.mode() == RunMode.MOVE;
-        if (!isMove && run.tasks().stream().noneMatch(task -> task.kind().stops())) {
-            return;
-        }
-        StateQueries queries = context.stateStore().queries();
-        for (Task task : run.tasks()) {
-            if (task.kind() != PlanRun.Kind.RESTORE || (isMove && MachineFiles.areIn(task.subject()))) {
-                continue;
-            }
-            StateQueries.Client client = queries.client(String.valueOf(task.client()));
-            if (isMove) {
-                requireCleanForMove(queries, client, task);
-            } else {
-                new TaskLookup(context, run, task).requireInAdvance(client);
+        if (run.mode() == RunMode.REWIND
+                && run.tasks().stream().anyMatch(task -> task.kind().stops())) {
+            for (Task task : run.tasksOf(PlanRun.Kind.RESTORE)) {
+                new TaskLookup(context, run, task)
+                        .requireInAdvance(context.stateStore().queries().client(String.valueOf(task.client())));
             }
         }
     }
 
-    /** A move restores a backup that it has yet to make, and which inherits its client's last mark. */
-    private static void requireCleanForMove(StateQueries queries, StateQueries.Client client, Task task) {
-        if (!RunPlanner.isInService(queries.state(), client, task.subject(), Site.ofWord(task.machine()))
-                && !SourceRestores.isClean(queries.state(), client)) {
-            throw ApiException.refused(
-                    "The newest backup of %s is suspect or bad, and a move would restore the same data; nothing was stopped"
-                            .formatted(client.name()),
-                    "Judge it first: holdfast backups --client %s, then holdfast mark ID good"
-                            .formatted(client.name()));
+    /** Cancels the tests of a client, whose copies must not see their machine change. */
+    static void cancelTests(PlanContext context, UUID client) {
+        for (RunStore.Stored stored : RunStore.all(context.stateStore().state())) {
+            PlanRun run = stored.run();
+            if (run.mode() == RunMode.TEST
+                    && !run.state().hasEnded()
+                    && run.clients().contains(client)) {
+                cancel(context, run, "Cancelled for an update of a warm copy");
+            }
         }
+    }
+
+    private static void cancel(PlanContext context, PlanRun run, String message) {
+        cancelJobs(context, run);
+        context.stateStore()
+                .submit(new RunStore.Stored(run, StateCommand.ANY_VERSION)
+                        .update(RunRules.cancel(run, message, context.now())));
     }
 
     /**
-     * Stores a new run, which the leader then picks up. A run cancels the tests and stopped runs of its clients.
+     * Stores a new run, which the leader then picks up. A run cancels the tests and stopped runs of its clients, and a
+     * test by hand cancels those by schedule.
      *
      * @throws ApiException if another run is at work on one of its clients
      */
@@ -289,7 +277,7 @@ public final class PlanRunner implements Runnable {
         for (RunStore.Stored rival : rivals) {
             PlanRun other = rival.run();
             boolean yields = other.mode() == RunMode.TEST || other.state() == PlanRun.State.STOPPED;
-            if (!(run.changesClients() && yields)
+            if (!(run.changesClients() ? yields : other.by().equals(SCHEDULE) && !by.equals(SCHEDULE))
                     && inEpochOf(queries.state(), other).isPresent()) {
                 throw ApiException.refused(
                         "A %s of plan %s has some of these clients, and has not ended"
@@ -298,12 +286,7 @@ public final class PlanRunner implements Runnable {
                                 .formatted(other.id()));
             }
         }
-        for (RunStore.Stored rival : rivals) {
-            cancelJobs(context, rival.run());
-            context.stateStore()
-                    .submit(new RunStore.Stored(rival.run(), StateCommand.ANY_VERSION)
-                            .update(RunRules.cancel(rival.run(), "Cancelled for run " + run.id(), context.now())));
-        }
+        rivals.forEach(rival -> cancel(context, rival.run(), "Cancelled for %s %s".formatted(run.noun(), run.id())));
         context.stateStore().submit(new RunStore.Stored(run, StateCommand.MUST_NOT_EXIST).update(run));
         return run;
     }

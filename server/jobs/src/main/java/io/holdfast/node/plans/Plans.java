@@ -4,16 +4,17 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.GuestApi.GuestState;
 import io.holdfast.node.api.PlanApi;
 import io.holdfast.node.api.PlanRun;
-import io.holdfast.node.api.WarmCopyView;
+import io.holdfast.node.api.RunMode;
 import io.holdfast.node.state.FoundGuests;
-import io.holdfast.node.state.MachineFiles;
-import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.node.state.StateResources;
 import io.holdfast.standard.PlanResource;
 import io.holdfast.standard.PlanStep;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.RestoreOptions;
+import io.holdfast.standard.RestoreSpec;
+import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -46,7 +47,8 @@ public final class Plans {
                     PlanResource.CRITICAL,
                     List.of(PlanStep.of("critical clients", critical)),
                     false,
-                    Optional.empty()));
+                    Optional.empty(),
+                    true));
         }
         return plans;
     }
@@ -93,9 +95,33 @@ public final class Plans {
             }
             sources.computeIfAbsent(client, _ -> new ArrayList<>()).addAll(named);
         }
+        for (RestoreOptions options : step.options()) {
+            if (sources.values().stream().flatMap(List::stream).noneMatch(options::isFor)) {
+                throw ApiException.refused(
+                        "Step '%s' has options for %s, which it does not restore"
+                                .formatted(step.name(), options.source()),
+                        "Correct the plan");
+            }
+        }
         return sources.entrySet().stream()
                 .map(entry -> new Target(entry.getKey(), entry.getValue()))
                 .toList();
+    }
+
+    /** Adds to the restore of a client's source what these plans say of it. */
+    static RestoreSpec withOptions(List<PlanResource> plans, Client client, RestoreSpec plain) {
+        RestoreSpec spec = plain;
+        for (PlanStep step :
+                plans.stream().flatMap(plan -> plan.steps().stream()).toList()) {
+            for (RestoreOptions options : step.options()) {
+                if (options.isFor(plain.target())
+                        && step.members().stream()
+                                .anyMatch(member -> member.client().equals(client.name()))) {
+                    spec = options.addTo(spec);
+                }
+            }
+        }
+        return spec;
     }
 
     public static List<PlanApi.PlanReadiness> readiness(StateQueries queries, long nowMicros) {
@@ -105,14 +131,21 @@ public final class Plans {
     }
 
     private static PlanApi.PlanReadiness readiness(StateQueries queries, PlanResource plan, long nowMicros) {
-        List<String> problems = new ArrayList<>();
-        for (PlanStep step : plan.steps()) {
-            try {
-                targets(queries, step).forEach(target -> problems.addAll(problems(queries, plan, target, nowMicros)));
-            } catch (ApiException e) {
-                problems.add(String.valueOf(e.getMessage()));
-            }
-        }
+        // The next run is the way home once the stand-ins are in service, and otherwise a recovery.
+        boolean isAway = plan.clients().stream()
+                .map(queries::client)
+                .anyMatch(client -> SourceRestores.sourcesOf(queries, client).stream()
+                        .anyMatch(new WarmCopies(queries, client, nowMicros)::isInService));
+        var preflight = new Preflight(
+                queries,
+                plan,
+                isAway ? RunMode.MOVE : RunMode.RECOVER,
+                isAway ? Site.LOCAL : Site.DR,
+                false,
+                nowMicros);
+        List<String> problems = new ArrayList<>(
+                preflight.findings().stream().map(Preflight.Finding::toString).toList());
+        problems.addAll(lastFindings(queries, plan));
         Optional<PlanRun> test = RunStore.tests(queries.state(), plan.name())
                 .filter(run -> run.state().hasEnded())
                 .findFirst();
@@ -126,41 +159,24 @@ public final class Plans {
                 test.map(PlanRun::ended).orElse(null));
     }
 
-    private static List<String> problems(StateQueries queries, PlanResource plan, Target target, long nowMicros) {
-        Client client = target.client();
-        if (client.view().drAddress().isEmpty()) {
-            return List.of(client.name() + " has no stand-in");
-        }
-        WarmCopies copies = new WarmCopies(queries, client, nowMicros);
-        List<String> problems = new ArrayList<>();
-        if (!SourceRestores.isClean(queries.state(), client)) {
-            problems.add(
-                    "The newest backup of %s is suspect or bad, so a run needs --last-clean".formatted(client.name()));
-        }
-        for (String source : target.sources()) {
-            String name = client.name() + ":" + source;
-            if (copies.isInService(source)) {
-                continue;
-            }
-            if (MachineFiles.areIn(source)
-                    && !MachinesInService.of(queries.state(), client.id()).isReplicated(source)) {
-                problems.add(
-                        name
-                                + " is not restored onto its stand-in, which keeps its own accounts, keys, disks and addresses");
-            }
-            if (!plan.trusted() && SourceRestores.isTestable(source)) {
-                problems.add(name + " is loaded on its stand-in only if the plan or the run is trusted");
-            }
-            if (!copies.sources().contains(source)) {
-                continue;
-            }
-            WarmCopyView view = copies.view(source);
-            if (!client.view().warm()) {
-                problems.add(client.name() + " is not warm, so a run must restore all of its data");
-            } else if (view.holds() == null && view.state() != WarmCopyView.State.UPDATING) {
-                problems.add(name + ": " + view.summary());
-            }
-        }
-        return List.copyOf(problems);
+    /** What the machines have said: the failures of the newest test, dry run or run. */
+    private static List<String> lastFindings(StateQueries queries, PlanResource plan) {
+        return RunStore.all(queries.state()).stream()
+                .map(RunStore.Stored::run)
+                .filter(run -> run.request().plan().equals(plan.name())
+                        && run.state() != PlanRun.State.RUNNING
+                        && run.state() != PlanRun.State.CANCELLED)
+                .limit(1)
+                .flatMap(run -> run.tasks().stream()
+                        .filter(task -> task.state() == PlanRun.TaskState.FAILED
+                                || (task.kind() == PlanRun.Kind.ISOLATE
+                                        && task.state() == PlanRun.TaskState.SKIPPED
+                                        && run.state() != PlanRun.State.FAILED))
+                        .map(task -> "In the last %s, %s: %s"
+                                .formatted(
+                                        run.noun(),
+                                        task.title(),
+                                        task.progress().message())))
+                .toList();
     }
 }

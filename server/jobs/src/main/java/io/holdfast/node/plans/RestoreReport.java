@@ -3,6 +3,7 @@ package io.holdfast.node.plans;
 import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.PlanRun;
+import io.holdfast.node.api.PlanRun.Kind;
 import io.holdfast.node.api.PlanRun.Task;
 import io.holdfast.node.api.PlanRun.TaskState;
 import io.holdfast.node.api.RunMode;
@@ -22,6 +23,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
@@ -34,12 +36,11 @@ record RestoreReport(ClusterState state, PlanRun run, Task task, Client client, 
                     "%s. Give that up with: holdfast %s. Or keep the machine's data: holdfast client confirm %s"
                             .formatted(job.message(), overwriteCommand(), client.name()));
         }
-        if (job.reason() == EndReason.REFUSED && awaitsStopInDryRun()) {
-            return new TaskResult(
-                    TaskState.WARNING, "Not previewed, perhaps only because a dry run stops nothing: " + job.message());
-        }
         if (!job.state().isComplete()) {
-            return TaskResult.failed(job.message());
+            return explainFailure();
+        }
+        if (task.kind() == Kind.PREVIEW) {
+            return TaskResult.done("");
         }
         List<CatalogRecord> backups = history.get();
         UUID piece = job.piece().orElseThrow();
@@ -65,14 +66,37 @@ record RestoreReport(ClusterState state, PlanRun run, Task task, Client client, 
                 .formatted(client.name(), source, Source.isNamed(source) ? "" : " changed --delete");
     }
 
-    /** A database or guest cannot be restored, nor previewed, while it runs. */
-    private boolean awaitsStopInDryRun() {
-        return run.request().dryRun()
-                && Source.isNamed(task.subject())
-                && run.tasks().stream()
-                        .filter(other -> other.kind().stops())
-                        .anyMatch(other -> other.clientName().equals(task.clientName())
-                                && other.machine().equals(task.machine()));
+    /** A preview finds the servers as they are, and not as the run's hooks will leave them. */
+    private TaskResult explainFailure() {
+        Purpose purpose = Purpose.of(run, task);
+        boolean isDown = job.reason() == EndReason.SERVER_DOWN;
+        if (purpose == Purpose.ISOLATED && isDown && !hasHookBefore(Kind::starts)) {
+            return TaskResult.notTested(
+                    "its server does not run in isolation. Let systemd or the step's 'prepare' hook start it");
+        }
+        boolean hasRunHooks = task.kind() == Kind.PREVIEW && run.mode() == RunMode.MOVE;
+        boolean isInUse = job.reason() == EndReason.SERVER_RUNS
+                || (job.reason() == EndReason.REFUSED
+                        && (SourceRestores.isGuest(task.subject()) || SourceRestores.isDisk(task.subject())));
+        if (purpose == Purpose.PREVIEW
+                && !hasRunHooks
+                && ((isDown && hasHookBefore(Kind::starts))
+                        || (isInUse && hasHookBefore(kind -> kind.stops() || kind == Kind.PREPARE)))) {
+            return new TaskResult(
+                    TaskState.WARNING, "Not previewed, perhaps only because no hook has run: " + job.message());
+        }
+        return TaskResult.failed(
+                (isDown ? "Start its server, or let the step's 'prepare' hook do that. " : "") + job.message());
+    }
+
+    /** Whether such a hook runs on this machine before the real restore. */
+    private boolean hasHookBefore(Predicate<Kind> kind) {
+        return run.tasks().stream()
+                .filter(other -> other.clientName().equals(task.clientName())
+                        && other.machine().equals(task.machine()))
+                .takeWhile(other ->
+                        other.kind() != Kind.RESTORE || !other.subject().equals(task.subject()))
+                .anyMatch(other -> other.kind() != Kind.CHECK && kind.test(other.kind()));
     }
 
     private static String timeOf(CatalogRecord backup) {
@@ -96,7 +120,7 @@ record RestoreReport(ClusterState state, PlanRun run, Task task, Client client, 
                             .collect(Collectors.joining(", "))));
         }
         boolean isWarm = client.view().warm() && SourceRestores.isWarmable(task.subject());
-        return run.mode() == RunMode.TEST && Purpose.of(run, task.subject()) == Purpose.PREVIEW && !isWarm
+        return run.mode() == RunMode.TEST && Purpose.of(run, task) == Purpose.PREVIEW && !isWarm
                 ? "It is not warm, so it was only compared, and a run takes longer. "
                 : "";
     }

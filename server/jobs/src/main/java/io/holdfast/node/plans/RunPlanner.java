@@ -13,8 +13,6 @@ import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.ClusterState;
-import io.holdfast.replication.state.DivergenceReport;
-import io.holdfast.replication.state.ReplicationStatus;
 import io.holdfast.standard.PlanResource;
 import io.holdfast.standard.PlanStep;
 import io.holdfast.standard.Site;
@@ -25,6 +23,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -84,11 +84,14 @@ public final class RunPlanner {
         switch (mode) {
             case RECOVER -> requireSomethingToRecover();
             case REWIND -> {
+                if (allTargets().anyMatch(this::isInService)) {
+                    addPreflight(_ -> true);
+                }
                 addHooksInReverse(Kind.STOP, this::machineOf, this::isInService);
                 addHooksInReverse(Kind.SHUTDOWN, this::machineOf, this::isInService);
             }
             case MOVE -> addMove();
-            case TEST -> {}
+            case TEST -> addTestPreflight();
         }
         targets.forEach(this::addStep);
         if (mode != RunMode.TEST && !request.dryRun()) {
@@ -100,10 +103,11 @@ public final class RunPlanner {
                     .forEach(client -> add(Kind.BACKUP, client, machineOf(client), "", Duration.ZERO));
             endStage("first backups", null);
         }
-        if (tasks.size() > MAX_TASKS) {
+        long work = tasks.stream().filter(task -> !task.kind().isPreflight()).count();
+        if (work > MAX_TASKS) {
             throw ApiException.refused(
                     "Plan %s needs %d restores, backups and hooks, and a run has at most %d"
-                            .formatted(plan.name(), tasks.size(), MAX_TASKS),
+                            .formatted(plan.name(), work, MAX_TASKS),
                     "Divide its clients among several plans, which can run at once");
         }
         PlanApi.PlanStart stored = new PlanApi.PlanStart(
@@ -126,7 +130,8 @@ public final class RunPlanner {
                 now,
                 null,
                 stages,
-                tasks);
+                tasks,
+                plan.definition());
     }
 
     private void requireSomethingToRecover() {
@@ -145,7 +150,9 @@ public final class RunPlanner {
                 .map(RunStore.Stored::run)
                 .filter(run -> run.changesClients() && run.request().plan().equals(plan.name()))
                 .limit(1)
-                .anyMatch(run -> run.state() == PlanRun.State.CANCELLED || run.state() == PlanRun.State.STOPPED);
+                .anyMatch(run -> run.state() == PlanRun.State.CANCELLED
+                        || run.state() == PlanRun.State.STOPPED
+                        || !run.failedRestarts().isEmpty());
     }
 
     /** A PostgreSQL server that no hook starts cannot be backed up. */
@@ -184,25 +191,8 @@ public final class RunPlanner {
 
     /** Prepares the idle machines while the others work, then stops those, and backs them up. */
     private void addMove() {
-        if (queries.activeSite() != site
-                && queries.state().divergenceReports().stream().anyMatch(DivergenceReport::isOpen)) {
-            throw ApiException.refused(
-                    "The report of the returned site is not signed, so the switchover would be refused; nothing was stopped",
-                    "Review and sign it: holdfast reconcile");
-        }
-        if (queries.state().replicationStatus().mode() != ReplicationStatus.Mode.SYNC) {
-            throw ApiException.refused(
-                    "A move needs both sites in SYNC; nothing was stopped", "Wait for that: holdfast status");
-        }
+        new Preflight(queries, plan, mode, site, request.trusted(), now.micros()).require();
         List<Plans.Target> moving = allTargets().filter(this::moves).toList();
-        for (Plans.Target target : moving) {
-            if (target.sources().stream().anyMatch(MachineFiles::isWholeMachine)) {
-                throw ApiException.refused(
-                        "The source / of %s would replace its other machine's system; nothing was stopped"
-                                .formatted(target.client().name()),
-                        "Make the folders with data sources of their own: holdfast client set --help");
-            }
-        }
         for (Plans.Target target : allTargets().toList()) {
             target.sources().stream()
                     .filter(source -> UnconfirmedWork.isLeftByMove(
@@ -210,8 +200,25 @@ public final class RunPlanner {
                     .forEach(source -> add(Kind.LAST_BACKUP, target.client(), site.peer(), source, Duration.ZERO));
         }
         endStage("unconfirmed machines at " + site.peer().word(), null);
+        if (!request.dryRun()) {
+            addProbes(this::machineOf, _ -> true);
+            addProbes(_ -> site.peer(), this::moves);
+            endStage("pre-flight: machines and hooks", null);
+        }
         addHooksInReverse(Kind.STOP, _ -> site, this::moves);
         addHooksInReverse(Kind.SHUTDOWN, _ -> site, this::moves);
+        if (!request.dryRun()) {
+            // Only now are the idle machines as the restores will find them.
+            targets.forEach((step, members) -> members.stream()
+                    .filter(this::moves)
+                    .forEach(target -> {
+                        step.prepare()
+                                .ifPresent(hook -> add(Kind.PREPARE, target.client(), site, hook, step.timeout()));
+                        target.sources()
+                                .forEach(source -> add(Kind.PREVIEW, target.client(), site, source, Duration.ZERO));
+                    }));
+            endStage("pre-flight: restores", null);
+        }
         for (Plans.Target target : moving) {
             for (String source : target.sources()) {
                 if (SourceRestores.isWarmable(source)) {
@@ -220,6 +227,10 @@ public final class RunPlanner {
             }
         }
         endStage("warm the machines at " + site.word(), null);
+        if (!request.dryRun() && !moving.isEmpty()) {
+            addForSites(Kind.PROBE, "the sites"); // warming may have taken hours
+            endStage("pre-flight: sites", null);
+        }
         addHooksInReverse(Kind.STOP, _ -> site.peer(), this::moves);
         for (Client client :
                 moving.stream().map(Plans.Target::client).distinct().toList()) {
@@ -233,19 +244,52 @@ public final class RunPlanner {
         endStage("last backups", null);
         addHooksInReverse(Kind.SHUTDOWN, _ -> site.peer(), this::moves);
         if (queries.activeSite() != site) {
-            tasks.add(new Task(
-                    stages.size(),
-                    Kind.SWITCHOVER,
-                    null,
-                    "",
-                    site.word(),
-                    "to " + site.word(),
-                    0,
-                    false,
-                    0,
-                    PlanRun.Progress.NONE));
+            addForSites(Kind.SWITCHOVER, "to " + site.word());
             endStage("switchover", null);
         }
+    }
+
+    private void addForSites(Kind kind, String subject) {
+        tasks.add(new Task(stages.size(), kind, null, "", site.word(), subject, 0, false, 0, PlanRun.Progress.NONE));
+    }
+
+    /** One task for each machine, with the names of all of its hooks. */
+    private void addProbes(Function<Client, Site> machine, Predicate<Plans.Target> filter) {
+        Map<Client, Set<String>> hooks = new LinkedHashMap<>();
+        targets.forEach((step, members) -> members.stream()
+                .filter(filter)
+                .forEach(target -> hooks.computeIfAbsent(target.client(), _ -> new TreeSet<>())
+                        .addAll(step.hooks())));
+        hooks.forEach((client, names) ->
+                add(Kind.PROBE, client, machine.apply(client), String.join(" ", names), Duration.ZERO));
+    }
+
+    /** A dry run needs none, since each of its tasks is a preview. */
+    private void addPreflight(Predicate<String> isPreviewed) {
+        if (!request.dryRun()) {
+            addProbes(this::machineOf, _ -> true);
+            allTargets()
+                    .forEach(target -> target.sources().stream()
+                            .filter(isPreviewed)
+                            .forEach(source -> add(
+                                    Kind.PREVIEW, target.client(), machineOf(target.client()), source, Duration.ZERO)));
+            endStage("pre-flight", null);
+        }
+    }
+
+    /** Machines are isolated only if there is something to start or to check. A restore that is only a preview needs no other. */
+    private void addTestPreflight() {
+        boolean isolates = !request.dryRun()
+                && plan.steps().stream()
+                        .anyMatch(step ->
+                                step.prepare().or(step::start).or(step::check).isPresent());
+        addPreflight(source -> SourceRestores.isTestable(source) || (isolates && SourceRestores.fitsIsolation(source)));
+        allTargets()
+                .filter(target -> isolates && target.sources().stream().anyMatch(SourceRestores::fitsIsolation))
+                .map(Plans.Target::client)
+                .distinct()
+                .forEach(client -> add(Kind.ISOLATE, client, site, "", Duration.ZERO));
+        endStage("isolation", null);
     }
 
     private void addSearchForLateWrites() {
@@ -282,15 +326,16 @@ public final class RunPlanner {
         for (Plans.Target target : members) {
             Client client = target.client();
             Site machine = machineOf(client);
-            target.sources().forEach(source -> addRestore(client, machine, source));
+            step.prepare().ifPresent(hook -> add(Kind.PREPARE, client, machine, hook, step.timeout()));
+            target.sources()
+                    .forEach(source ->
+                            addRestore(client, machine, source, step.prepare().isEmpty()));
             Stream.concat(
                             target.sources().stream()
                                     .filter(source -> SourceRestores.isGuest(source) && mode != RunMode.TEST),
                             step.start().stream())
                     .forEach(subject -> add(Kind.START, client, machine, subject, step.timeout()));
-            step.check()
-                    .filter(check -> mode != RunMode.TEST || PlanStep.Check.parse(check) instanceof PlanStep.Check.Hook)
-                    .ifPresent(check -> add(Kind.CHECK, client, machine, check, step.timeout()));
+            step.check().ifPresent(check -> add(Kind.CHECK, client, machine, check, step.timeout()));
         }
         endStage(
                 step.name(),
@@ -303,8 +348,9 @@ public final class RunPlanner {
     }
 
     /** A warm copy needs nothing of the earlier steps. A guest's restore also starts it, so only its disks are updated early. */
-    private void addRestore(Client client, Site machine, String source) {
-        boolean isEarly = !stages.isEmpty()
+    private void addRestore(Client client, Site machine, String source, boolean mayBeEarly) {
+        boolean isEarly = mayBeEarly
+                && !stages.isEmpty()
                 && machine == Site.DR
                 && mode == RunMode.RECOVER
                 && !request.dryRun()

@@ -23,9 +23,13 @@ import java.util.stream.IntStream;
 public final class RunRules {
     private RunRules() {}
 
-    /** A test and a dry run go on after a failure, to find all faults at once. */
+    /** A test and a dry run go on after a failure, to find all faults at once. A move that has turned back starts all that it can. */
     private static boolean letsPass(PlanRun run, Task task) {
-        return task.state().letsPass() || (task.state() == TaskState.FAILED && !run.changesClients());
+        return task.state().letsPass() || (task.state() == TaskState.FAILED && !waitsAfterFailure(run));
+    }
+
+    private static boolean waitsAfterFailure(PlanRun run) {
+        return run.changesClients() && !run.hasTurnedBack();
     }
 
     /** Returns the indexes of the waiting tasks that may begin. */
@@ -67,7 +71,10 @@ public final class RunRules {
             return run;
         }
         if (has(run, TaskState.FAILED)) {
-            return run.changesClients()
+            if (TurnBack.isDue(run)) {
+                return settle(TurnBack.apply(run, now), now);
+            }
+            return waitsAfterFailure(run)
                     ? run.with(State.STOPPED, null, run.tasks())
                     : run.with(State.FAILED, now, run.tasks());
         }

@@ -2,11 +2,13 @@ package io.holdfast.node.plans;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.type.TypeReference;
+import com.google.common.collect.Iterables;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.PlanApi;
 import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.api.RunMode;
 import io.holdfast.node.client.ApiJson;
+import io.holdfast.node.state.MixedVersionGuard;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateResources;
 import io.holdfast.replication.state.ClusterState;
@@ -19,7 +21,6 @@ import java.util.Base64;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -47,9 +48,16 @@ public final class RunStore {
                             next.id(),
                             next.id().toString(),
                             Resource.Type.PLAN_RUN,
-                            Map.of(RUN_KEY, ApiJson.print(next))),
+                            Map.of(keyOf(next), ApiJson.print(next))),
                     version);
         }
+    }
+
+    /** A recovery must work during an upgrade too, so it keeps the field that every node reads where it can. */
+    private static String keyOf(PlanRun run) {
+        return run.tasks().stream().anyMatch(task -> task.kind().isPreflight() || task.kind() == PlanRun.Kind.PREPARE)
+                ? MixedVersionGuard.CHECKED_RUN_KEY
+                : RUN_KEY;
     }
 
     /** Newest first. */
@@ -60,7 +68,7 @@ public final class RunStore {
                 .get(
                         CACHE_KEY,
                         () -> resources.stream()
-                                .filter(stored -> stored.resource().info().containsKey(RUN_KEY))
+                                .filter(stored -> !stored.resource().info().containsKey(PNG_KEY))
                                 .map(RunStore::parse)
                                 .sorted(Comparator.comparingLong(
                                         stored -> -stored.run().started().micros()))
@@ -71,7 +79,7 @@ public final class RunStore {
         try {
             return new Stored(
                     ApiJson.read(
-                            Objects.requireNonNull(stored.resource().info().get(RUN_KEY)),
+                            Iterables.getOnlyElement(stored.resource().info().values()),
                             new TypeReference<PlanRun>() {}),
                     stored.version());
         } catch (JsonProcessingException e) {
@@ -101,10 +109,10 @@ public final class RunStore {
                         && run.state() != PlanRun.State.CANCELLED);
     }
 
-    static Set<UUID> clientsInOpenRuns(ClusterState state) {
+    static Set<UUID> clientsInOpenRuns(ClusterState state, Predicate<PlanRun> filter) {
         return all(state).stream()
                 .map(Stored::run)
-                .filter(run -> run.changesClients() && !run.state().hasEnded())
+                .filter(run -> filter.test(run) && !run.state().hasEnded())
                 .flatMap(run -> run.clients().stream())
                 .collect(Collectors.toSet());
     }

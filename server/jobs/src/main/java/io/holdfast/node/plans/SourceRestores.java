@@ -41,15 +41,23 @@ final class SourceRestores {
         RECOVER,
         /** The dry run of {@link #RECOVER}. */
         PREVIEW,
-        /** Starts the data in isolation, for a source that {@link #isTestable}. */
-        TEST;
+        /** Starts the data in a scratch server or an isolated guest, for a source that {@link #isTestable}. */
+        TEST,
+        /** Like {@link #RECOVER} in a test's copy of the machine, and like {@link #PREVIEW} for all else. */
+        ISOLATED;
 
         /** The purpose of a run's restore. A test only previews what cannot be started in isolation. */
-        static Purpose of(PlanRun run, String source) {
+        static Purpose of(PlanRun run, PlanRun.Task task) {
+            if (task.kind() == PlanRun.Kind.PREVIEW || run.request().dryRun()) {
+                return PREVIEW;
+            }
             if (run.changesClients()) {
                 return RECOVER;
             }
-            return !run.request().dryRun() && isTestable(source) ? TEST : PREVIEW;
+            if (IsolationRules.isIsolated(run, task)) {
+                return ISOLATED;
+            }
+            return isTestable(task.subject()) ? TEST : PREVIEW;
         }
     }
 
@@ -91,6 +99,18 @@ final class SourceRestores {
         return kindOf(source).filter(SourceKind::hasLoadCheck).isPresent();
     }
 
+    /** An untrusted SQLite file is only copied. */
+    static boolean needsTrust(String source) {
+        return isTestable(source) && !kindOf(source).equals(Optional.of(SourceKind.SQLITE));
+    }
+
+    /** A test's copy of a machine has neither its devices nor its network. */
+    static boolean fitsIsolation(String source) {
+        return !Source.isNamed(source)
+                || (isTestable(source) && !isGuest(source))
+                || kindOf(source).equals(Optional.of(SourceKind.EXEC));
+    }
+
     /** How a source is written for a purpose. The caller adds what its operator has allowed. */
     static RestoreSpec spec(String source, Purpose purpose) {
         RestoreSpec place = RestoreSpec.to(source);
@@ -103,11 +123,12 @@ final class SourceRestores {
                         .with(Flag.TRUSTED, !isFiles)
                         .withOverwrite(purpose == Purpose.WARM ? Overwrite.REFUSE : Overwrite.ALWAYS);
             case TEST -> spec.with(Flag.TEST);
-            case RECOVER, PREVIEW ->
+            case RECOVER, PREVIEW, ISOLATED ->
                 spec.withOverwrite(isFiles ? Overwrite.CHANGED : Overwrite.ALWAYS)
                         .with(Flag.DELETE, isFiles)
                         .with(Flag.START, isGuest(source))
-                        .with(Flag.DRY_RUN, purpose == Purpose.PREVIEW);
+                        .with(Flag.DRY_RUN, purpose != Purpose.RECOVER)
+                        .with(Flag.NO_UNDO, purpose == Purpose.ISOLATED);
         };
     }
 
@@ -123,7 +144,13 @@ final class SourceRestores {
 
     /** @param machine the site of the machine that receives it */
     static StateCommand.JobOpened open(
-            StateQueries queries, Client client, Site machine, RecoveryPoint point, RestoreSpec spec, UUID id) {
+            StateQueries queries,
+            Client client,
+            Site machine,
+            RecoveryPoint point,
+            RestoreSpec spec,
+            UUID id,
+            List<Identifier.Param> inputParams) {
         CatalogRecord backup = point.backup();
         String source = point.source();
         String from = WalSource.isOf(backup)
@@ -132,6 +159,9 @@ final class SourceRestores {
         Job job = JobPlanner.restore(
                 backup, client, spec.withPaths(from, List.of()).withUntil(point.until()), id);
         job = JobPlanner.withInputParam(job, Identifier.keyValue(RestoreSpec.SOURCE_PARAM, source));
+        for (Identifier.Param param : inputParams) {
+            job = JobPlanner.withInputParam(job, param);
+        }
         if (machine != MachinesInService.addressedMachine(client.view(), queries.activeSite())) {
             job = JobMachine.restoreOnOtherMachine(job);
         }

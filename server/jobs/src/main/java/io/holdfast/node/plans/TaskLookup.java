@@ -158,7 +158,10 @@ record TaskLookup(PlanContext context, PlanRun run, Task task) {
     private Wish wish(Client client) {
         Long at = run.request().atMicros();
         boolean isPast = at != null && at < run.started().micros();
-        boolean skips = run.request().lastClean() || run.mode() == RunMode.TEST || task.kind() == Kind.WARM;
+        boolean skips = run.request().lastClean()
+                || run.mode() == RunMode.TEST
+                || task.kind() == Kind.WARM
+                || (task.kind() == Kind.PREVIEW && run.mode() == RunMode.MOVE);
         return new Wish(
                 client.name(),
                 task.subject(),

@@ -20,6 +20,10 @@ record TaskResult(TaskState state, String message) {
         return new TaskResult(TaskState.FAILED, message);
     }
 
+    static TaskResult notTested(String why) {
+        return new TaskResult(TaskState.SKIPPED, "Not tested: " + why);
+    }
+
     static TaskResult of(ActionReply reply, Site machine) {
         if (!reply.getSucceeded()) {
             return failed("On its machine at " + machine.word() + ": " + reply.getMessage());

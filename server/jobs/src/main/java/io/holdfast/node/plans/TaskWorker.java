@@ -1,8 +1,6 @@
 package io.holdfast.node.plans;
 
-import io.grpc.StatusRuntimeException;
-import io.holdfast.agent.proto.v1.ActionOrder;
-import io.holdfast.agent.proto.v1.ActionReply;
+import io.grpc.Context;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.BackupFacts;
@@ -31,16 +29,16 @@ import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Deed;
-import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Micros;
+import io.holdfast.standard.PlanResource;
 import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.Uuid7;
 import io.holdfast.standard.WalSource;
-import io.holdfast.transport.wire.WireCodec;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -68,6 +66,7 @@ final class TaskWorker {
     private final UUID id;
     private final Outage outage = new Outage();
     private final Thread owner = Thread.currentThread();
+    private final Context.CancellableContext isolation = Context.ROOT.withCancellation();
     private volatile PlanRun.Progress progress;
     private volatile boolean cancelled;
 
@@ -92,6 +91,7 @@ final class TaskWorker {
         Thread.ofVirtual().name("plan-task-" + worker.id).start(() -> {
             worker.work();
             onEnd.run();
+            worker.holdIsolation();
         });
         return worker;
     }
@@ -120,6 +120,19 @@ final class TaskWorker {
         } catch (RuntimeException e) {
             LOG.error("Task {} of run {} has failed", index, run.id(), e);
             report(TaskState.FAILED, "This is a bug in holdfast; the node's log says more: " + e);
+        }
+    }
+
+    /** The agent keeps a machine's copy as long as the call that has ordered it, so none outlives its test or its leader. */
+    private void holdIsolation() {
+        try {
+            while (task.kind() == Kind.ISOLATE && progress.state() == TaskState.DONE) {
+                sleep(POLL_INTERVAL);
+            }
+        } catch (InterruptedException e) {
+            // The test or the leadership has ended.
+        } finally {
+            isolation.close();
         }
     }
 
@@ -171,6 +184,16 @@ final class TaskWorker {
             return run.changesClients() ? switchOver() : TaskResult.done("Would move the backup service");
         }
         StateQueries queries = queries();
+        if (task.client() == null) {
+            return probeSites();
+        }
+        Optional<TaskResult> untried =
+                run.mode() == RunMode.TEST && !run.request().dryRun()
+                        ? IsolationRules.withoutTrying(run, task)
+                        : Optional.empty();
+        if (untried.isPresent()) {
+            return untried.get();
+        }
         Client client = queries.client(String.valueOf(task.client()));
         if (machine == Site.DR && client.view().drAddress().isEmpty()) {
             return TaskResult.failed("It has no stand-in. Give it one: holdfast client enrol %s --dr-address HOST"
@@ -186,55 +209,40 @@ final class TaskWorker {
         if (task.leavesUnconfirmedData()) {
             return RestoreRules.refusalOfUnconfirmedWork(client.name(), machine, queries.activeSite());
         }
+        AgentOrders orders = new AgentOrders(context, run, task, client, id);
         return switch (task.kind()) {
-            case STOP, SHUTDOWN, START, CHECK -> act(client);
-            case RESTORE -> restore(client);
+            case STOP, SHUTDOWN, PREPARE, START, CHECK -> orders.act();
+            case PROBE -> orders.probe();
+            case ISOLATE -> {
+                awaitWarmUpdates(client);
+                yield orders.isolate(isolation);
+            }
+            case PREVIEW, RESTORE -> restore(client);
             case WARM ->
                 run.changesClients() ? warm(client) : TaskResult.done("Would overwrite it with the newest backup");
             case SAVE -> TaskResult.done("Left to the restore, which saves what it replaces");
             case LAST_BACKUP, LAST_WAL, BACKUP ->
                 run.changesClients() ? backUp(client) : TaskResult.done("Would back it up");
-            case SWITCHOVER -> throw new IllegalStateException("The switchover has no client");
+            case SWITCHOVER, TURN_BACK -> throw new IllegalStateException(task.kind() + " has no client");
         };
     }
 
-    // Hooks, checks and guests
-
-    private TaskResult act(Client client) {
-        boolean isGuest = task.kind() != Kind.CHECK && Source.isNamed(task.subject());
-        ActionOrder order = ActionOrder.newBuilder()
-                .setContext(context.rpcClients().context())
-                .setId(WireCodec.bytes(id))
-                .setKind(
-                        task.kind() == Kind.CHECK
-                                ? ActionOrder.Kind.CHECK
-                                : !isGuest
-                                        ? ActionOrder.Kind.RUN_HOOK
-                                        : task.kind() == Kind.START
-                                                ? ActionOrder.Kind.START_GUEST
-                                                : ActionOrder.Kind.STOP_GUEST)
-                .setSubject(isGuest ? Source.parse(task.subject()).what() : task.subject())
-                .setTimeoutSeconds((int) task.timeoutSeconds())
-                .setDryRun(!run.changesClients())
-                .setPlan(run.request().plan())
-                .setAction(task.kind().words())
-                .build();
-        Endpoint agent = (lookup.isOtherMachine(client) ? queries().resolvingAt(machine) : queries()).agentOf(client);
+    /** A site that catches up is waited for. */
+    private TaskResult probeSites() {
         try {
-            ActionReply reply = context.rpcClients()
-                    .agent(agent, client.id(), Outage.MAX.plusSeconds(task.timeoutSeconds()))
-                    .act(order);
-            return TaskResult.of(reply, machine);
-        } catch (StatusRuntimeException e) {
-            return switch (e.getStatus().getCode()) {
-                case UNAVAILABLE ->
-                    throw ApiException.unavailable("The agent at " + agent + " does not answer", "Start it, and retry");
-                default ->
-                    TaskResult.failed("The agent at "
-                            + agent
-                            + " has refused: "
-                            + e.getStatus().getDescription());
-            };
+            PlanResource plan = Plans.require(queries(), run.request().plan());
+            new Preflight(queries(), plan, run.mode(), machine, run.request().trusted(), context.nowMicros()).require();
+            return TaskResult.done("");
+        } catch (ApiException e) {
+            throw ApiException.unavailable(e.getMessage(), e.next());
+        }
+    }
+
+    /** No further update begins during a test. */
+    private void awaitWarmUpdates(Client client) throws InterruptedException {
+        while (new WarmCopies(queries(), client, context.nowMicros()).isUpdating()) {
+            report(progress.state(), "Waiting for the update of its warm copy");
+            sleep(RETRY_DELAY);
         }
     }
 
@@ -268,14 +276,22 @@ final class TaskWorker {
             return awaitRestore(client);
         }
         String source = task.subject();
-        return switch (RestoreRules.decide(
+        if (task.kind() == Kind.PREVIEW
+                && run.mode() == RunMode.MOVE
+                && lookup.resolve(client).point().isEmpty()) {
+            return TaskResult.done("Not previewed: it has no backup yet");
+        }
+        TaskResult result = switch (RestoreRules.decide(
                 run.mode(),
                 source,
                 standing(client),
                 () -> BackupFacts.of(lookup.require(client).backup()).isOf(machine),
                 () -> lookup.replacesLiveMachine(client))) {
             case RESTORE -> {
-                open(client, lookup.require(client), Purpose.of(run, source));
+                // A preview must not end the job that ships WAL.
+                Optional<RecoveryPoint> known =
+                        task.kind() == Kind.PREVIEW ? lookup.resolve(client).point() : Optional.empty();
+                open(client, known.orElseGet(() -> lookup.require(client)), Purpose.of(run, task));
                 yield awaitRestore(client);
             }
             case KEEP -> {
@@ -290,6 +306,8 @@ final class TaskWorker {
                         "Its machine at %s is in service and still answers, so it may have newer data. Skip this to leave it there, or shut that machine off and retry. To move it without loss: holdfast plan run %s --to %s"
                                 .formatted(machine.peer().word(), run.request().plan(), machine.word()));
         };
+        // The restore itself repeats a warning.
+        return task.kind() == Kind.PREVIEW && result.state() == TaskState.WARNING ? TaskResult.done("") : result;
     }
 
     private TaskResult awaitRestore(Client client) throws InterruptedException {
@@ -307,17 +325,31 @@ final class TaskWorker {
     }
 
     private void open(Client client, RecoveryPoint point, Purpose purpose) {
-        RestoreSpec spec = SourceRestores.spec(point.source(), purpose)
-                .with(Flag.NO_UNDO, run.request().noUndo());
+        // By the plan as it is now, so that a retry has what was added for it.
+        List<PlanResource> plan = Plans.all(queries()).stream()
+                .filter(one -> one.name().equals(run.request().plan()))
+                .toList();
+        RestoreSpec spec = Plans.withOptions(plan, client, SourceRestores.spec(point.source(), purpose));
+        if (run.request().noUndo()) {
+            spec = spec.with(Flag.NO_UNDO);
+        }
         if (run.request().trusted()) {
             spec = SourceRestores.trusted(spec);
         }
-        // A move has checked its copies before it stopped anything.
-        if (run.mode() != RunMode.MOVE && standing(client) == Standing.OUTDATED) {
+        // A move checks its copies when it warms them, and a test in its pre-flight.
+        if (run.mode() != RunMode.MOVE && purpose != Purpose.ISOLATED && standing(client) == Standing.OUTDATED) {
             spec = SourceRestores.guarded(spec);
         }
-        context.open(UndoPlanner.undoneBy(run.id(), SourceRestores.open(queries(), client, machine, point, spec, id)));
-        if (run.changesClients()) {
+        List<Identifier.Param> params = new ArrayList<>();
+        if (purpose == Purpose.ISOLATED) {
+            params.add(Identifier.keyValue(RestoreSpec.ISOLATED_PARAM, run.id().toString()));
+        } else if (purpose == Purpose.PREVIEW && run.mode() == RunMode.MOVE) {
+            params.add(
+                    Identifier.keyValue(RestoreSpec.IN_ADVANCE_PARAM, run.id().toString()));
+        }
+        context.open(UndoPlanner.undoneBy(
+                run.id(), SourceRestores.open(queries(), client, machine, point, spec, id, params)));
+        if (run.changesClients() && purpose != Purpose.PREVIEW) {
             context.audit()
                     .note(new Deed(
                             run.by(),
@@ -335,7 +367,7 @@ final class TaskWorker {
     }
 
     private void confirm(Client client) {
-        if (!run.changesClients()) {
+        if (!run.changesClients() || task.kind() == Kind.PREVIEW) {
             return;
         }
         // One client's tasks write the same resource.
@@ -403,7 +435,7 @@ final class TaskWorker {
         JobRecord job = awaitJob();
 
         if (!job.state().isComplete()) {
-            return TaskResult.failed("Its newest data is only on its machine at %s; skipping this leaves it there.%s %s"
+            return TaskResult.failed("Its newest data is only on its machine at %s.%s %s"
                     .formatted(
                             machine.word(),
                             task.kind() == Kind.LAST_WAL ? " The server must run for this." : "",
@@ -415,7 +447,7 @@ final class TaskWorker {
         }
         if (!SourceRestores.isClean(context.stateStore().state(), client)) {
             return TaskResult.failed(
-                    "The last backup is suspect or bad, so its restore would be refused. After a false alarm, retry after: holdfast mark %s good"
+                    "The last backup is suspect or bad, so its restore would be refused. After a false alarm: holdfast mark %s good"
                             .formatted(JobPlanner.pieceIdFor(id)));
         }
         return job.state() == JobState.COMPLETE

@@ -3,9 +3,11 @@ package io.holdfast.node.plans;
 import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.api.BackupLabel;
 import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.api.RestorePointApi.Aim;
 import io.holdfast.node.api.RestorePointApi.Unclean;
 import io.holdfast.node.api.RestorePointApi.Wish;
+import io.holdfast.node.api.RunMode;
 import io.holdfast.node.api.WarmCopyView;
 import io.holdfast.node.api.WarmCopyView.State;
 import io.holdfast.node.api.resolve.BackupHistory;
@@ -126,6 +128,30 @@ public final class WarmCopies {
     boolean holdsBackup(String source) {
         return !isInService(source)
                 && updates(source).stream().limit(1).anyMatch(job -> job.state().isComplete());
+    }
+
+    /**
+     * Whether the stand-in still has the data of its time in service, although a move has brought that home. The update that replaces
+     * it saves it first. After any other way home, nobody knows whether the stand-in's application has stopped.
+     */
+    boolean awaitsHandBack(String source) {
+        long since = machines.lastChange(source, Long.MAX_VALUE)
+                .map(MachinesInService.Change::fromMicros)
+                .orElse(Long.MAX_VALUE);
+        return updates(source).stream().noneMatch(job -> job.state().isComplete())
+                && RunStore.all(queries.state()).stream()
+                        .map(RunStore.Stored::run)
+                        .filter(run -> run.mode() == RunMode.MOVE && run.changesClients())
+                        .flatMap(run -> run.tasksOf(PlanRun.Kind.RESTORE).stream())
+                        .filter(task -> client.id().equals(task.client())
+                                && task.subject().equals(source))
+                        .filter(task -> task.machine().equals(Site.LOCAL.word())
+                                && task.state().letsPass())
+                        .map(PlanRun.Task::progress)
+                        .anyMatch(restore -> restore.started() != null
+                                && restore.ended() != null
+                                && restore.started().micros() <= since
+                                && since <= restore.ended().micros());
     }
 
     boolean isUpdating() {

@@ -2,6 +2,7 @@ package io.holdfast.node.plans;
 
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.PlanApi;
+import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.ClusterState;
@@ -46,7 +47,9 @@ public final class WarmFollower {
         List<WarmCopies> all = WarmCopies.all(queries, context.nowMicros())
                 .sorted(Comparator.comparing(copies -> !copies.client().view().critical()))
                 .toList();
-        Set<UUID> busy = all.isEmpty() ? Set.of() : RunStore.clientsInOpenRuns(state);
+        Set<UUID> busy = all.isEmpty()
+                ? Set.of()
+                : RunStore.clientsInOpenRuns(state, run -> !run.request().dryRun());
         for (WarmCopies copies : all) {
             if (free == 0 || busy.contains(copies.client().id()) || copies.isUpdating()) {
                 continue;
@@ -56,7 +59,14 @@ public final class WarmFollower {
                     .findFirst();
             try {
                 if (due.isPresent()) {
-                    var _ = open(queries, copies.client(), due.get(), SourceRestores.Purpose.WARM, false);
+                    var _ = open(
+                            queries,
+                            copies.client(),
+                            due.get(),
+                            copies.awaitsHandBack(due.get().source())
+                                    ? SourceRestores.Purpose.WARM_OVERWRITE
+                                    : SourceRestores.Purpose.WARM,
+                            false);
                     free--;
                 }
             } catch (ApiException e) {
@@ -80,12 +90,16 @@ public final class WarmFollower {
         }
         if (queries.activeSite() != Site.LOCAL
                 || copies.sources().stream().anyMatch(copies::isInService)
-                || RunStore.clientsInOpenRuns(queries.state()).contains(client.id())) {
+                || RunStore.clientsInOpenRuns(queries.state(), PlanRun::changesClients)
+                        .contains(client.id())) {
             throw ApiException.refused(
                     "The stand-in of "
                             + client.name()
                             + " is in service, or may be about to be; it was not overwritten",
                     "Bring the client home first: holdfast plan run --help");
+        }
+        if (!request.dryRun()) {
+            PlanRunner.cancelTests(context, client.id());
         }
         List<RecoveryPoint> points = copies.sources().stream()
                 .flatMap(source -> copies.wanted(source).stream())
@@ -109,9 +123,10 @@ public final class WarmFollower {
     private UUID open(
             StateQueries queries, Client client, RecoveryPoint point, SourceRestores.Purpose purpose, boolean noUndo) {
         UUID id = context.newId();
-        RestoreSpec spec = SourceRestores.trusted(SourceRestores.spec(point.source(), purpose))
+        RestoreSpec spec = SourceRestores.trusted(
+                        Plans.withOptions(Plans.all(queries), client, SourceRestores.spec(point.source(), purpose)))
                 .with(RestoreSpec.Flag.NO_UNDO, noUndo);
-        context.open(SourceRestores.open(queries, client, Site.DR, point, spec, id));
+        context.open(SourceRestores.open(queries, client, Site.DR, point, spec, id, List.of()));
         context.jobRunner().failFast(id); // stand-ins that are off must not hold the few slots
         return id;
     }

@@ -2,6 +2,7 @@ package io.holdfast.node.state;
 
 import io.holdfast.node.api.ApiException;
 import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.PlanResource;
 import io.holdfast.standard.Release;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.UndoCopy;
@@ -17,6 +18,9 @@ import java.util.function.Supplier;
 public final class MixedVersionGuard {
     /** A guard that allows every write. */
     public static final MixedVersionGuard NONE = new MixedVersionGuard(Map::of);
+
+    /** The field of a run that has tasks which a node of 0.4 cannot read. Under this name, that node passes it over. */
+    public static final String CHECKED_RUN_KEY = "checkedRun";
 
     private static final Release V0_5 = new Release(0, 5, 0);
 
@@ -40,6 +44,24 @@ public final class MixedVersionGuard {
         if (command instanceof StateCommand.PutResource put && put.resource().type() == Resource.Type.HOOK) {
             requireRelease(V0_5, "hook " + put.resource().name());
         }
+        if (command instanceof StateCommand.PutResource put && hasNewPlanFeatures(put)) {
+            requireRelease(
+                    V0_5,
+                    put.resource().type() == Resource.Type.PLAN
+                            ? "'prepare' or 'options' in a plan"
+                            : "this run of a plan");
+        }
+    }
+
+    private static boolean hasNewPlanFeatures(StateCommand.PutResource put) {
+        Resource resource = put.resource();
+        return resource.type() == Resource.Type.PLAN
+                ? PlanResource.of(resource).steps().stream()
+                        .anyMatch(step ->
+                                step.prepare().isPresent() || !step.options().isEmpty())
+                : resource.type() == Resource.Type.PLAN_RUN
+                        && put.expectedVersion() == StateCommand.MUST_NOT_EXIST
+                        && resource.info().containsKey(CHECKED_RUN_KEY);
     }
 
     private void requireRelease(Release needed, String subject) {

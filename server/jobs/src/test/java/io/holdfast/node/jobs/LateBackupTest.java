@@ -224,7 +224,8 @@ class LateBackupTest {
                         Moment.of(dr.now()),
                         null,
                         List.of(),
-                        List.of(restore)),
+                        List.of(restore),
+                        null),
                 _ -> isWalUnlisted);
     }
 

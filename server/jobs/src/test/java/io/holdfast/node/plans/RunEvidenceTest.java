@@ -38,7 +38,8 @@ class RunEvidenceTest {
                 Site.DR,
                 new RecoveryPoint("/data", backup.row().orElseThrow(), Optional.empty()),
                 SourceRestores.spec("/data", SourceRestores.Purpose.RECOVER),
-                id));
+                id,
+                List.of()));
         return id;
     }
 

@@ -25,7 +25,7 @@ class RunRulesTest {
         var request =
                 new PlanApi.PlanStart(UUID.randomUUID(), "shop", test, null, false, null, false, false, null, false);
         List<PlanRun.Stage> stages = Collections.nCopies(3, new PlanRun.Stage("step", null));
-        return new PlanRun(request, "ada", "dr", "1.local", State.RUNNING, NOW, null, stages, tasks);
+        return new PlanRun(request, "ada", "dr", "1.local", State.RUNNING, NOW, null, stages, tasks, null);
     }
 
     private static Task task(int stage, Kind kind, String client) {

@@ -41,6 +41,7 @@ public final class TestRuns {
                 Moment.of(start),
                 state.hasEnded() ? Moment.of(cluster.now()) : null,
                 Collections.nCopies(3, new PlanRun.Stage("step", null)),
-                tasks);
+                tasks,
+                null);
     }
 }
