@@ -60,9 +60,11 @@ final class PgBaseRestore {
         checkPrograms();
         checkWal();
         checkSpaceWithWal(0);
-        if (stored.dryRun()) {
-            return summary("The server", lastTransaction());
-        }
+        return stored.dryRun() ? summary("The server", lastTransaction()) : write();
+    }
+
+    /** The part of {@link #run} after its checks. */
+    String write() throws IOException {
         try (RestoreUndoLog undo = new RestoreUndoLog(stored)) {
             PgReplayGoal goal = unpack(stored.job().toString(), undo);
             replay(goal);

@@ -93,7 +93,10 @@ final class ScratchServerLauncher {
         // A missing prerequisite is not the backup's fault.
         restore.checkFolders();
         restore.checkPrograms();
-        return _ -> restore.run();
+        return _ -> {
+            restore.checkWal();
+            restore.write();
+        };
     }
 
     private static Loader startMariaDb(ScratchSandbox sandbox, Source source, StoredDump dump) throws IOException {
