@@ -14,9 +14,7 @@
   <div class="row">@template.kit.cli(model.command())</div>
 </div>
 <form class="filters" action="/report" aria-label="Report" data-shows>
-  <select class="auto" name="days" aria-label="Period">@for(int days : model.periods())<option value="${days}" selected="${days == model.scope().days()}">Last ${days == 1 ? "24 hours" : days + " days"}</option>@endfor</select>
-  <select class="auto" name="group" aria-label="Group"><option value="">All groups</option>@for(var name : model.groups())<option value="${name}" selected="${name.equals(group)}">${name}</option>@endfor</select>
-  <button class="btn">Show</button>
+  @template.admin.periods(model)
   @if(report != null)<span class="end row">@if(CommandRunner.canRun(visit, "alert set"))<a class="btn quiet" href="/alerts#alerts">@template.kit.i("mail")Get it by mail</a>@endif
     <button class="btn" formaction="/report.csv">@template.kit.i("download")CSV</button><button class="btn" type="button" data-print data-shown>@template.kit.i("print")Print</button></span>@endif
 </form>
@@ -24,7 +22,7 @@
 @if(report != null && report.clients().isEmpty())
   <div class="empty">@template.kit.i("chart")<h2>No client to report on</h2><p>The report shows success rates, failed and missed backups, restore tests and growth.</p>@if(group == null && CommandRunner.canRun(visit, "client add"))<a class="btn" href="/start/client">Add a client</a>@endif</div>
 @elseif(report != null)
-  !{var total = report.total(); var cluster = report.cluster(); var parts = model.outcomesByPeriod(); var rows = ListSlice.of(report.clients(), visit.field("from")); long targets = report.count(c -> c.rpo() != null);}
+  !{var total = report.total(); var cluster = report.cluster(); var planTests = report.planTests(); var parts = model.outcomesByPeriod(); var rows = ListSlice.of(report.clients(), visit.field("from")); long targets = report.count(c -> c.rpo() != null);}
   @if(!report.problems().isEmpty())<div class="notice warn gap2">@template.kit.i("warn")<div><b>${PageFormat.count(report.problems().size(), "problem")} ${report.problems().size() == 1 ? "is" : "are"} open now.</b></div><a class="btn" href="/alerts">Look</a></div>@endif
   <div class="figures block">
     <div><span class="label">Success</span><b>${total.percent()}</b><span class="soft">${AdminReportText.losses(total)}; ${PageFormat.count(total.atBoth())} at both sites</span></div>
@@ -40,14 +38,17 @@
             @if(!findings.isEmpty())<small>${String.join("; ", findings)}</small>@endif</td>
           @template.admin.outcomes(client.outcomes())
           <td class="p2">@if(client.rpo() == null)<span class="soft">no target</span>@elseif(client.missesRpo())<span class="bad">@template.kit.i("cross") ${client.rpo()}, not met</span>@else${client.rpo()}, met@endif</td>
-          <td class="p3">@if(client.tested() == null)<span class="soft">none</span>@else${client.certification() == OwnerApi.Certification.UNKNOWN ? "expired" : client.certification().words()}, ${PageFormat.date(client.tested())}@endif</td></tr>
+          <td class="p3">@if(planTests.containsKey(client.name()))<div>by a plan, ${PageFormat.date(planTests.get(client.name()))}</div>@endif
+            @if(client.tested() == null)@if(!planTests.containsKey(client.name()))<span class="soft">none</span>@endif@else${client.certification() == OwnerApi.Certification.UNKNOWN ? "expired" : client.certification().words()}, ${PageFormat.date(client.tested())}@endif</td></tr>
       @endfor
     </tbody></table>
     @if(rows.rows().size() < rows.total())<div class="row space"><span class="soft">${PageFormat.count(rows.offset() + 1L)} to ${PageFormat.count(rows.nextOffset())} of ${PageFormat.count(rows.total())}. The CSV has all.</span>
       @if(rows.nextOffset() < rows.total())<a class="btn" href="${model.linkTo("/report")}&amp;from=${rows.nextOffset()}#clients">More clients</a>@endif</div>@endif
   </section>
-  <section class="block" aria-labelledby="h-tests"><header><h2 id="h-tests">Restore tests</h2></header>
+  <section class="block" aria-labelledby="h-tests"><header><h2 id="h-tests">Restore tests</h2>@if(report.recoveries() != null)<a class="noprint" href="${model.linkTo("/report/recoveries")}">Tests and recoveries, against RPO and RTO</a>@endif</header>
     <dl class="kv"><dt>Clients</dt><dd>${AdminReportText.restoreTests(report)}</dd>
+      @if(report.recoveries() != null)<dt>Plan tests</dt><dd>${RecoveryText.tally(report.recoveries(), RecoveryEvent.Kind.TEST)}</dd>
+        <dt>Failovers and recoveries</dt><dd>${RecoveryText.realEvents(report.recoveries())}</dd>@endif
       @if(cluster != null)<dt>Rehearsals</dt><dd>@if(cluster.rehearsals().isEmpty())none yet@endif
         @for(var rehearsal : cluster.rehearsals())<div><a class="${rehearsal.verdict() == RehearsalView.Verdict.FAILED ? "bad" : null}" href="/dr/rehearsals/${rehearsal.id().toString()}">${AdminReportText.rehearsal(rehearsal)}</a></div>@endfor</dd>@endif</dl>
   </section>

@@ -4,14 +4,16 @@
 @import io.holdfast.web.model.SiteStatusSummary.Phase
 @param ConsoleRequest visit
 @param DrPage model
-!{var sites = model.sites(); var head = model.headline();}
+!{var sites = model.sites(); var head = model.headline(); boolean leads = model.way().isOpen() && !model.isSwitchingSites();}
 @template.kit.page(visit = visit, title = "Disaster recovery", content = @`
 @template.dr.again(model.isBusy())
-<div class="head" id="head" data-live="${model.isBusy() ? "1" : sites.phase() == Phase.IN_SYNC || !sites.areBothReachable() ? "8" : "3"}">
+<div class="head" id="head" data-live="${model.isBusy() ? "1" : model.way().openRun().isPresent() ? "2" : sites.phase() == Phase.IN_SYNC || !sites.areBothReachable() ? "8" : "3"}">
   <div><h1>${head.title()}</h1><p>${head.text()}</p></div>
   <div class="row">@template.kit.cli("holdfast status")</div>
 </div>
 @template.dr.needs(visit, DrPage.switchoverBlockers(visit.status().needs()))
+<div id="late" data-live>@template.dr.late(visit, model.way().lateBackups())</div>
+<div id="way" data-live>@if(leads)@template.dr.way(visit, model)@endif</div>
 @template.dr.sites(visit)
 <div id="moving" data-live role="status">
   @if(visit.field("wrong").equals("epoch") && !model.isSwitchingSites() && model.switchoverResult().isEmpty())
@@ -42,7 +44,7 @@
       @endif
     @endif
   </div>
-  <div id="move" data-live>@if(!sites.hasOneSite() && !model.isSwitchingSites())@template.dr.move(visit, model)@endif</div>
+  <div id="move" data-live>@if(!sites.hasOneSite() && !model.isSwitchingSites() && !leads)@template.dr.move(visit, model)@endif</div>
 </div>
 <div id="rehearsals" data-live>@if(!sites.hasOneSite())@template.dr.rehearsals(visit, model)@endif</div>
 `)

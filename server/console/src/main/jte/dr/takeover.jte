@@ -91,10 +91,12 @@
     @else
       <section aria-labelledby="w4">
         <h2 id="w4">What now</h2>
-        !{var plans = visit.tryCached("plans", java.time.Duration.ofSeconds(5), api -> api.plans()).value();}
-        @if(plans != null && !plans.isEmpty() && visit.rights().maySomewhere(Permission.RESTORE))<div class="gap">@template.plans.start(visit, plans)</div>@endif
+        !{var way = WayHome.of(visit);}
+        @template.plans.next(visit, way)
+        @if(!way.plans().isEmpty())<div class="gap2">@template.dr.checks(way.planLines())</div>@endif
         <div class="row">
-          @if(visit.rights().maySomewhere(Permission.RESTORE))<a class="btn primary" href="/restore">@template.kit.i("restore")Restore something</a>@endif
+          @if(visit.rights().maySomewhere(Permission.RESTORE))<a class="btn ${way.next().isEmpty() ? "primary" : ""}" href="/restore">@template.kit.i("restore")Restore something</a>@endif
+          @if(way.places().error() != null)<a class="btn" href="/plans">Recovery plans</a>@endif
           <a class="btn" href="/dr?show=loss">See what may be lost${sites.isDrActive() ? ", and how to fail back" : ""}</a></div>
         @template.dr.suspended(visit)
         @if(sites.view().backedUp() > sites.view().ownAddresses())<p class="space">The name of a client with a stand-in now means its machine at DR. Restore onto it first: the next backup is of that machine.</p>@endif

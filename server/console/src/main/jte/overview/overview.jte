@@ -8,7 +8,7 @@
 @param OverviewPage model
 @template.kit.page(visit = visit, title = "Overview", content = @`
 <div class="head">
-  <div id="head" data-live><h1>${model.title()}</h1><p>${model.subtitle()}@if(model.status().mode().equals("DR")) <a href="/dr">See how to fail back</a>@endif</p></div>
+  <div id="head" data-live><h1>${model.title()}</h1><p>${model.subtitle()}</p></div>
   <div class="row">
     @template.kit.cli("holdfast status")
     @if(visit.rights().maySomewhere(Permission.RESTORE))<a class="btn" href="/restore">@template.kit.i("restore")Restore</a>@endif
@@ -16,6 +16,7 @@
   </div>
 </div>
 <div id="figures" data-live>
+  @template.dr.onward(io.holdfast.node.console.dr.WayHome.of(visit))
   @for(var why : model.errors())<p class="notice warn">@template.kit.i("unknown")<span>A part of this page is missing. ${PageText.of(why)}</span></p>@endfor
   <div class="figures block">
     @for(var figure : model.figures())

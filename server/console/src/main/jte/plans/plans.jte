@@ -7,13 +7,14 @@
 @param ConsoleRequest visit
 @param PlansPage model
 @template.kit.page(visit = visit, title = "Recovery plans", content = @`
-  !{boolean mayRun = visit.rights().maySomewhere(Permission.RESTORE); var copies = visit.status().warm();}
-  <div class="head"><div><h1>Recovery plans</h1></div></div>
+  !{boolean mayRun = visit.rights().maySomewhere(Permission.RESTORE); var names = model.plans().stream().map(plan -> plan.name()).toList(); var kinds = PlanRunKind.offered(visit.sites().isDrActive(), visit.sites().areBothReachable()); var copies = visit.status().warm();}
+  <div class="head"><div><h1>Recovery plans</h1></div>@if(visit.rights().may(Permission.VIEW))<a class="btn" href="/report/recoveries">@template.kit.i("file")Tests and recoveries of the year</a>@endif</div>
   @template.kit.error(model.error())
+  <div id="onward" data-live>@template.dr.onward(model.way())</div>
   @if(mayRun && !model.plans().isEmpty() && visit.sites().isDrActive())
-    <section class="block"><div class="narrow">@template.plans.start(visit, model.plans())</div></section>
-  @elseif(mayRun && !model.plans().isEmpty() && visit.sites().areBothReachable())
-    <details class="block fold" open="${!visit.field("kind").isEmpty()}"><summary>Move a plan to the other site</summary><div class="narrow space">@template.plans.start(visit, model.plans())</div></details>
+    <section class="block"><div class="narrow">@template.plans.start(visit, names, kinds)</div></section>
+  @elseif(mayRun && !model.plans().isEmpty() && (visit.sites().areBothReachable() || model.way().isOpen()))
+    <details class="block fold" open="${!visit.field("kind").isEmpty()}"><summary>${visit.sites().areBothReachable() ? "Move a plan to the other site" : "Recover a plan here"}</summary><div class="narrow space">@template.plans.start(visit, names, kinds)</div></details>
   @endif
   @for(var plan : model.plans())
     <section class="block">
@@ -24,7 +25,7 @@
             @template.kit.cli(PageLinks.command("plan", "test", plan.name()))
             <button class="btn">@template.kit.i("play")Test now<span class="sr"> ${plan.name()}</span></button></form>
         @endif</header>
-      @template.dr.checks(model.checks(plan, visit.sites().isDrActive()))
+      @template.dr.checks(model.checks(plan))
     </section>
   @else
     <p>There is no plan, and no client is critical. A plan restores and starts clients in order; write one for <code>holdfast apply</code>.</p>

@@ -54,6 +54,13 @@ final class Installation implements AutoCloseable {
         return said;
     }
 
+    /** Starts an agent again, by the command that its join has printed. */
+    void boot(String said, String machine) throws Exception {
+        String command = said.replaceFirst("(?s).*Run this at boot:\\s+([^\\n]+).*", "$1");
+        Path pid = Files.createTempDirectory(temp.resolve(machine), "boot").resolve("agent.pid");
+        paste("%s </dev/null >/dev/null 2>&1 & echo $! >'%s'".formatted(command, pid), machine, 0);
+    }
+
     /** Kills the agents that lines have started. */
     @Override
     public void close() throws IOException {

@@ -208,6 +208,7 @@ public final class CallPolicies {
                 audited(NodeApi::switchover, BY_SERVICE, clusterWide(MOVE)).as("switch over"),
                 unaudited(NodeApi::move, BY_SERVICE, clusterWide(VIEW)),
                 unaudited(NodeApi::lossLedger, LOCAL, clusterWide(VIEW)),
+                unaudited(NodeApi::planPlaces, LOCAL, clusterWide(VIEW)),
                 audited(NodeApi::rehearse, BY_SERVICE, clusterWide(MOVE)),
                 audited(NodeApi::autoFailover, LEADER, clusterWide(MOVE))
                         .as("set automatic failover")

@@ -130,7 +130,13 @@ public final class RecoveryText {
     public static String loss(RecoveryEvent event) {
         List<Measure> losses = event.losses();
         if (losses.isEmpty()) {
-            return event.kind() == Kind.SWITCHOVER || !event.sources().isEmpty() ? "none" : UNKNOWN;
+            // A move fails only by turning back, with the data still on the old machines.
+            boolean hasTurnedBack = event.kind() == Kind.MOVE && event.result() == Result.FAILED;
+            return hasTurnedBack
+                            || event.kind() == Kind.SWITCHOVER
+                            || !event.sources().isEmpty()
+                    ? "none"
+                    : UNKNOWN;
         }
         Optional<Measure> most = losses.stream()
                 .filter(loss -> loss.seconds() != null)

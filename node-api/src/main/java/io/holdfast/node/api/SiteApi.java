@@ -18,6 +18,10 @@ public interface SiteApi {
     @Route("GET /failover/loss-ledger")
     LossLedgerView lossLedger();
 
+    /** Where each recovery plan runs that has a client with a stand-in, in the order in which to run them. */
+    @Route("GET /failover/plans")
+    List<PlanPlace> planPlaces();
+
     /** Switches over to the other site without data loss. Both sites must be healthy. */
     @Route(value = "POST /switchover", patience = Route.Patience.MOVE)
     SwitchoverView switchover(Requests.Switchover request);

@@ -6,6 +6,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.FailoverView;
 import io.holdfast.node.api.LossLedgerView;
 import io.holdfast.node.api.MoveView;
+import io.holdfast.node.api.PlanPlace;
 import io.holdfast.node.api.PreflightView;
 import io.holdfast.node.api.ReconcileView;
 import io.holdfast.node.api.RehearsalView;
@@ -18,6 +19,7 @@ import io.holdfast.node.api.SwitchoverView;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.merge.ReconcileReport;
 import io.holdfast.node.merge.ReturnedChange;
+import io.holdfast.node.plans.PlanPlaces;
 import io.holdfast.node.rehearsal.RehearsalRunner;
 import io.holdfast.node.service.backups.JobService;
 import io.holdfast.node.service.resources.ResourceService;
@@ -79,6 +81,11 @@ public record SiteService(
     @Override
     public LossLedgerView lossLedger() {
         return ApiViewFactory.lossLedger(router.queries().state(), siteDriver.lastContactMicros());
+    }
+
+    @Override
+    public List<PlanPlace> planPlaces() {
+        return PlanPlaces.of(router.queries());
     }
 
     @Override

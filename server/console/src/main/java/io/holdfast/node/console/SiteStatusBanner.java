@@ -82,7 +82,7 @@ public record SiteStatusBanner(String tone, String badge, Optional<Bar> bar) {
         return Optional.of(new Bar(
                 change == null ? "DR mode." : "DR mode since " + PageFormat.date(change.at()) + ".",
                 text,
-                sites.phase() == SiteStatusSummary.Phase.IN_SYNC ? "Fail back" : "Failback",
+                "Next step",
                 "/dr"));
     }
 }

@@ -7,10 +7,16 @@ import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.ForecastView;
 import io.holdfast.node.api.HistoryApi;
 import io.holdfast.node.api.JobSearchApi;
+import io.holdfast.node.api.Measure;
 import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.OutlookView;
 import io.holdfast.node.api.PlanApi;
+import io.holdfast.node.api.PlanPlace;
 import io.holdfast.node.api.PlanRun;
+import io.holdfast.node.api.RecoveryEvent;
+import io.holdfast.node.api.RecoveryHistory;
 import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.RpoDay;
 import io.holdfast.node.api.StandingView;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.console.restore.RestoreDestinationPage;
@@ -28,6 +34,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -279,6 +288,10 @@ class ConsolePagesTest extends HostedConsole {
         return new PlanApi.PlanReadiness(name, List.of("database", "web"), List.of(ID), List.of(), null, null, null);
     }
 
+    private static PlanPlace place(String plan, PlanPlace.Place place) {
+        return new PlanPlace(plan, List.of(plan.equals("shop") ? "crit" : "web"), place, null, null);
+    }
+
     private static PlanRun run(String plan, String site, PlanRun.State state, PlanRun.Task... tasks) {
         return new PlanRun(
                 new PlanApi.PlanStart(ID, plan, false, null, false, null, false, false, null, false),
@@ -297,12 +310,8 @@ class ConsolePagesTest extends HostedConsole {
     void aPlanThatStayedAtDrSaysSoAndCanBeMovedEitherWay() throws Exception {
         setSites("local", "STANDBY");
         ANSWERS.put("plans", List.of(plan("blog"), plan("shop")));
-        ANSWERS.put(
-                "planRuns",
-                List.of(
-                        run("blog", "local", PlanRun.State.COMPLETE),
-                        run("blog", "dr", PlanRun.State.COMPLETE),
-                        run("shop", "dr", PlanRun.State.COMPLETE)));
+        ANSWERS.put("planRuns", List.of());
+        ANSWERS.put("planPlaces", List.of(place("blog", PlanPlace.Place.LOCAL), place("shop", PlanPlace.Place.DR)));
         assertThat(page("/plans"))
                 .contains(
                         "Move it home to local",
@@ -310,7 +319,7 @@ class ConsolePagesTest extends HostedConsole {
                         "/do/plan/run?",
                         "/plans?plan=shop&kind=home",
                         "1 client in 2 steps: database, then web")
-                .containsOnlyOnce("left it at DR")
+                .containsOnlyOnce("still at DR")
                 .containsOnlyOnce("Nothing is known that would stop");
     }
 
@@ -342,8 +351,81 @@ class ConsolePagesTest extends HostedConsole {
     @Test
     void theWayHomeLeadsToThePlans() throws Exception {
         setSites("dr", "STANDBY");
+        assertThat(page("/dr")).as("without a plan").contains("action=\"/dr/switchover\"", "This moves no files");
+
+        ANSWERS.put("planPlaces", List.of(place("shop", PlanPlace.Place.DR)));
         assertThat(page("/dr"))
-                .contains("<a href=\"/dr\">Fail back", "This moves no files", "href=\"/plans?kind=home\"");
+                .contains("Move the plan home", "holdfast plan run shop --to local")
+                .doesNotContain("action=\"/dr/switchover\"");
+        assertThat(page("/dr?show=move"))
+                .contains("action=\"/dr/switchover\"", "href=\"/plans?kind=home\"")
+                .containsOnlyOnce("id=\"word\"");
+    }
+
+    @Test
+    void theEvidenceOfAYearShowsMissesAndGapsAndKeepsNamesAsText() throws Exception {
+        Instant now = Instant.now();
+        List<RpoDay> days = new ArrayList<>();
+        List<RecoveryEvent> tests = new ArrayList<>();
+        for (int ago = 0; ago < 365; ago++) {
+            Instant then = now.minus(Duration.ofDays(ago));
+            double seconds = ago % 100 == 99 ? 50_000 : 15_000 + ago * 37 % 5_000;
+            if (ago != 30) {
+                days.addFirst(new RpoDay(
+                        LocalDate.ofInstant(then, ZoneOffset.UTC).toString(),
+                        List.of(new RpoDay.Target(21_600L, false, 9, seconds > 21_600 ? 1 : 0, seconds, "crit"))));
+            }
+            var source = new RecoveryEvent.Source(
+                    "crit",
+                    "/srv/<img>",
+                    RecoveryEvent.Fate.RESTORED,
+                    Moment.at(then.minusSeconds((long) seconds)),
+                    Measure.of(Optional.of(seconds), Optional.of(Duration.ofHours(6))),
+                    Measure.of(Optional.of(49.0), Optional.of(Duration.ofMinutes(15))));
+            if (ago % 7 == 1) {
+                var result = ago == 15 ? RecoveryEvent.Result.NOT_TESTED : RecoveryEvent.Result.COMPLETE;
+                tests.add(new RecoveryEvent(
+                        new UUID(0, ago),
+                        RecoveryEvent.Kind.TEST,
+                        "shop",
+                        "dr",
+                        "schedule",
+                        Moment.at(then),
+                        52.0,
+                        result,
+                        null,
+                        List.of(source),
+                        0,
+                        List.of()));
+            }
+        }
+        ANSWERS.put("recoveries", new RecoveryHistory(null, tests, days));
+        ANSWERS.put("systems", List.of());
+        ANSWERS.put("outlook", new OutlookView(List.of(), 0, List.of(), 0, List.of(), List.of(), List.of(), null));
+        assertThat(page("/report/recoveries"))
+                .contains(
+                        "51 of 52 tests and rehearsals passed; an RPO or RTO was missed once",
+                        "Met on 361 of 364 days. At worst 13 h 54 min, by crit. Not measured on 1 more day.",
+                        "not tested",
+                        "/srv/&lt;img&gt;")
+                .doesNotContain("<img>");
+        assertThat(get(ADMIN, "/report.csv?days=365&table=rpo").body().lines()).hasSize(365);
+        assertThat(get(ADMIN, "/report.csv?table=typo").statusCode()).isEqualTo(400);
+    }
+
+    @Test
+    void aLateBackupComesBeforeItsPlansMove() throws Exception {
+        setSites("dr", "STANDBY");
+        ANSWERS.put("planPlaces", List.of(place("shop", PlanPlace.Place.DR)));
+        node.api.needs = List.of(new StatusView.Need(
+                "late-backup",
+                "client crit",
+                "Production lacks it. To get it: holdfast restore " + FakeNodeApi.PIECE
+                        + " --target FOLDER. Merge what",
+                "holdfast reconcile release crit"));
+        assertThat(page("/dr"))
+                .contains("href=\"/restore?piece=" + FakeNodeApi.PIECE, "/do/reconcile/release?0=crit")
+                .doesNotContain("Move the plan home", "action=\"/dr/switchover\"");
     }
 
     @Test

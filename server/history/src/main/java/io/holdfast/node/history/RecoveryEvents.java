@@ -15,6 +15,7 @@ import io.holdfast.node.state.SiteChanges;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateResources;
 import io.holdfast.node.view.LossLedgerSources;
+import io.holdfast.replication.state.AuditRecord;
 import io.holdfast.replication.state.EpochRecord;
 import io.holdfast.replication.state.PendingSwitchover;
 import io.holdfast.standard.CatalogRecord;
@@ -84,28 +85,36 @@ record RecoveryEvents(StateQueries queries, long nowMicros, Function<UUID, Optio
         return change(
                 record,
                 Kind.FAILOVER,
+                record.change().operator(),
                 record.timeMicros(),
                 contact.map(Moment::micros),
                 sourcesAt(record.timeMicros(), contact));
     }
 
     private RecoveryEvent switchover(EpochRecord record) {
-        Optional<Long> began = queries.state().audit().reversed().stream()
+        // The epoch's own operator is the node that has completed it.
+        Optional<AuditRecord> began = queries.state().audit().reversed().stream()
                 .filter(note -> note.epoch().compareTo(record.change().epoch()) < 0)
                 .filter(note -> note.what().startsWith(PendingSwitchover.BEGIN_NOTE))
-                .map(note -> note.timeMicros())
                 .findFirst();
-        return change(record, Kind.SWITCHOVER, began.orElse(record.timeMicros()), began, List.of());
+        Optional<Long> since = began.map(AuditRecord::timeMicros);
+        String by = began.map(AuditRecord::who).orElse(record.change().operator());
+        return change(record, Kind.SWITCHOVER, by, since.orElse(record.timeMicros()), since, List.of());
     }
 
     private static RecoveryEvent change(
-            EpochRecord record, Kind kind, long micros, Optional<Long> since, List<RecoveryEvent.Source> sources) {
+            EpochRecord record,
+            Kind kind,
+            String by,
+            long micros,
+            Optional<Long> since,
+            List<RecoveryEvent.Source> sources) {
         return new RecoveryEvent(
                 idOf(record),
                 kind,
                 null,
                 record.change().epoch().site().word(),
-                record.change().operator(),
+                by,
                 Moment.of(micros),
                 since.map(from -> Measure.secondsBetween(from, record.timeMicros()))
                         .orElse(null),

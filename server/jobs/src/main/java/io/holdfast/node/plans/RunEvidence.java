@@ -164,7 +164,7 @@ public record RunEvidence(StateQueries queries, PlanRun run, Function<UUID, Opti
 
     /** Empty unless the client came up. In a test, a restore with a warning may only have been compared, which is faster. */
     private Optional<Double> secondsTaken(Task restore) {
-        boolean cameUp = run.tasksOf(restore.stage()).stream()
+        boolean cameUp = tasks(task -> task.stage() == restore.stage() || task.kind() == Kind.ISOLATE)
                 .filter(task -> Objects.equals(task.client(), restore.client()))
                 .allMatch(RunEvidence::hasSucceeded);
         if (!cameUp || (run.mode() == RunMode.TEST && restore.state() == TaskState.WARNING)) {

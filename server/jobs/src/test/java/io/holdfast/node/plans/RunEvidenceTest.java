@@ -14,6 +14,7 @@ import io.holdfast.node.api.PlanRun.Task;
 import io.holdfast.node.api.PlanRun.TaskState;
 import io.holdfast.node.api.RecoveryEvent;
 import io.holdfast.node.api.RecoveryEvent.Fate;
+import io.holdfast.node.api.RecoveryText;
 import io.holdfast.node.api.RunMode;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.JobRecord;
@@ -127,6 +128,20 @@ class RunEvidenceTest {
                 .allMatch(source -> source.asOf() == null)
                 .extracting(RecoveryEvent.Source::fate)
                 .containsExactly(Fate.NOT_RESTORED, Fate.KEPT);
+    }
+
+    @Test
+    void aMoveThatTurnsBackHasFailedAndLostNothing() {
+        PlanRun stuck = TestRuns.of(
+                cluster,
+                RunMode.MOVE,
+                State.RUNNING,
+                List.of(
+                        task(0, Kind.LAST_BACKUP, "local", "", TaskState.FAILED, 1, 2, null),
+                        restored(TaskState.WAITING, null)));
+        PlanRun run = RunRules.settle(TurnBack.apply(stuck, Moment.of(cluster.now())), Moment.of(cluster.now()));
+        RecoveryEvent event = new RunEvidence(cluster.lookup(), run, _ -> Optional.empty()).event();
+        assertThat(RecoveryText.result(event) + ", " + RecoveryText.loss(event)).isEqualTo("failed, none");
     }
 
     @Test

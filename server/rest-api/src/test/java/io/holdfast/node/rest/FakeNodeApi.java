@@ -28,6 +28,7 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.MoveView;
 import io.holdfast.node.api.Outcomes;
 import io.holdfast.node.api.PieceView;
+import io.holdfast.node.api.PlanPlace;
 import io.holdfast.node.api.PreflightView;
 import io.holdfast.node.api.Protection;
 import io.holdfast.node.api.ReconcileView;
@@ -307,6 +308,11 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
                 null);
         return answer(
                 "history", new HistoryView(null, List.of(client), List.of(new HistoryView.Day("2026-11-21", sum))));
+    }
+
+    @Override
+    public List<PlanPlace> planPlaces() {
+        return answer("planPlaces", List.of());
     }
 
     @Override

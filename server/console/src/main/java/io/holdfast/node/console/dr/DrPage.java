@@ -1,11 +1,11 @@
 package io.holdfast.node.console.dr;
 
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.LossLedgerView;
 import io.holdfast.node.api.OutlookView;
 import io.holdfast.node.api.ReconcileView;
 import io.holdfast.node.api.RehearsalView;
-import io.holdfast.node.api.Sizes;
 import io.holdfast.node.api.StandingView;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.api.SwitchoverView;
@@ -13,7 +13,6 @@ import io.holdfast.node.console.AnswerOrError;
 import io.holdfast.web.model.SiteStatusSummary;
 import io.holdfast.web.model.SiteStatusSummary.Phase;
 import io.holdfast.web.page.PageFormat;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
@@ -38,7 +37,8 @@ public record DrPage(
         Optional<BackgroundTask.Run<SwitchoverView>> switchover,
         List<ChecklistItem> steps,
         Optional<BackgroundTask.Run<RehearsalView>> rehearsal,
-        boolean movedWithStandIns) {
+        boolean movedWithStandIns,
+        WayHome way) {
     public PageHeadline headline() {
         String active = SiteStatusSummary.name(sites.active());
         String passive = SiteStatusSummary.name(sites.passive());
@@ -92,7 +92,8 @@ public record DrPage(
                         "They never reached %s. Apply those that you want, then sign the report.".formatted(active));
             case CATCHING_UP ->
                 new PageHeadline(other + " is catching up", "This is automatic. Only missing data is transferred.");
-            case IN_SYNC -> sites.isDrActive() ? failbackHeadline() : readinessHeadline();
+            case IN_SYNC ->
+                sites.isDrActive() ? failbackHeadline() : way.isOpen() ? leftBehindHeadline() : readinessHeadline();
         };
     }
 
@@ -107,6 +108,13 @@ public record DrPage(
                                         + PageFormat.count(sites.view().backupsAtRisk(), "backup")
                                         + ".")
                         + " Failback loses no data.");
+    }
+
+    private PageHeadline leftBehindHeadline() {
+        return new PageHeadline(
+                "Local is active, but %s still at DR"
+                        .formatted(Counts.of(way.away().size(), "plan is", "plans are")),
+                "The backup service is home. Move each plan after it, which loses no data.");
     }
 
     private PageHeadline readinessHeadline() {
@@ -165,43 +173,13 @@ public record DrPage(
         return switchover.map(BackgroundTask.Run::error).orElse(null);
     }
 
-    /** Returns the completed, current and pending steps of a failback. */
-    public List<ChecklistItem> failbackChecklist() {
-        Phase phase = sites.phase();
-        StandingView.Change change = sites.view().change();
-        boolean back = sites.areBothReachable();
-        boolean inSync = back && sites.inSync() && phase != Phase.RETURNING;
-        List<ChecklistItem> checklist = new ArrayList<>();
-        checklist.add(new ChecklistItem(
-                "good",
-                "DR has taken over",
-                "",
-                change == null
-                        ? ""
-                        : PageFormat.timestamp(change.at())
-                                + (change.kind().equals("AUTOMATIC") ? ", automatically" : ", by " + change.who())));
-        checklist.add(
-                new ChecklistItem(
-                        back ? "good" : "now",
-                        "Start the nodes of local",
-                        "",
-                        back
-                                ? ""
-                                : "Switch their machines on, as they are. They learn that DR is active, and stay passive: there is no need to isolate them."));
-        checklist.add(new ChecklistItem(
-                inSync ? "good" : back ? "now" : "wait",
-                "Merge and catch up",
-                report.toOptional()
-                        .filter(r -> !inSync && r.bytesMissing() > 0)
-                        .map(r -> Sizes.of(r.bytesMoved()) + " of " + Sizes.of(r.bytesMissing()))
-                        .orElse(""),
-                inSync ? "" : "This is automatic. Only missing data is transferred."));
-        if (sites.view().needsSignature()) {
-            checklist.add(new ChecklistItem("now", "Review the changes of local, and sign", "", "", "#report"));
-        }
-        checklist.add(new ChecklistItem(
-                "wait", "Switch over to local", "", "At a time you choose. Its button will be here."));
-        return checklist;
+    public boolean canSwitchHome() {
+        return sites.isDrActive() && sites.phase() == Phase.IN_SYNC;
+    }
+
+    /** Whether the user has asked for a bare switchover, or one has just failed. */
+    public boolean asksForSwitchover(String show) {
+        return sites.phase() == Phase.IN_SYNC && (show.equals("move") || switchoverError() != null);
     }
 
     /** Returns the problems that block a switchover and that the page does not otherwise show. */

@@ -62,7 +62,8 @@ class DrPageController {
                         move,
                         FailoverChecklists.steps(move, SwitchoverView::steps, request.api()),
                         rehearsing,
-                        move.isPresent() && hasStandIns(request)));
+                        move.isPresent() && hasStandIns(request),
+                        WayHome.of(request)));
     }
 
     /** Also returns true if the answer is unknown, for example while there is no leader. */
@@ -96,7 +97,7 @@ class DrPageController {
     HttpResponse<?> switchOver(ConsoleRequest request) {
         DrFormSupport.requirePermission(request, Permission.MOVE);
         if (!DrFormSupport.isConfirmed(request, request.sites().view().name())) {
-            return request.redirect("/dr?show=move&wrong=word#move");
+            return request.redirect("/dr?show=move&wrong=word#word");
         }
         if (!DrFormSupport.isCurrentEpoch(request)) {
             UUID latest = switchover.latestRun().map(BackgroundTask.Run::id).orElse(null);

@@ -14,6 +14,7 @@ import io.micronaut.http.MediaType;
 import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Post;
 import java.security.SecureRandom;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
 import java.util.Optional;
@@ -34,7 +35,7 @@ class PlanPageController {
     private HttpResponse<?> list(ConsoleRequest request, @Nullable ApiException error) {
         return request.render(
                 "plans/plans",
-                new PlansPage(request.api().plans(), request.api().planRuns(), error));
+                new PlansPage(request.api().plans(), request.api().planRuns(), WayHome.of(request), error));
     }
 
     @Post("/plans/start")
@@ -48,23 +49,49 @@ class PlanPageController {
         if (changesClients && !DrFormSupport.isCurrentEpoch(request)) {
             return formAgain(request, "epoch");
         }
-        var start = new PlanApi.PlanStart(
-                Uuid7.of(request.now().toEpochMilli(), random),
-                request.field("plan"),
-                !changesClients,
-                kind.flatMap(PlanRunKind::destination).map(Site::word).orElse(null),
-                false,
-                null,
-                false,
-                !request.field("trusted").isEmpty(),
-                DrFormSupport.AUDIT_REASON,
-                false);
+        if (kind.equals(Optional.of(PlanRunKind.RUN)) && request.field("plan").isEmpty()) {
+            return recoverAll(request);
+        }
         try {
             return request.redirect(
-                    "/plans/runs/" + request.api().startPlan(start).id());
+                    "/plans/runs/" + start(request, request.field("plan"), kind).id());
         } catch (ApiException e) {
             return list(request, e);
         }
+    }
+
+    /** A plan that is refused does not hold up the others. */
+    private HttpResponse<?> recoverAll(ConsoleRequest request) {
+        WayHome way = WayHome.of(request);
+        List<String> refusals = new ArrayList<>();
+        for (String plan : way.kind() == PlanRunKind.RUN ? way.next() : List.<String>of()) {
+            try {
+                var _ = start(request, plan, Optional.of(PlanRunKind.RUN));
+            } catch (ApiException e) {
+                refusals.add("Plan %s: %s".formatted(plan, e.getMessage()));
+            }
+        }
+        return refusals.isEmpty()
+                ? request.redirect("/dr")
+                : list(
+                        request,
+                        ApiException.refused(String.join(". ", refusals), "The list below has the runs that began."));
+    }
+
+    /** @param kind empty for a test */
+    private PlanRun start(ConsoleRequest request, String plan, Optional<PlanRunKind> kind) {
+        return request.api()
+                .startPlan(new PlanApi.PlanStart(
+                        Uuid7.of(request.now().toEpochMilli(), random),
+                        plan,
+                        kind.isEmpty(),
+                        kind.flatMap(PlanRunKind::destination).map(Site::word).orElse(null),
+                        false,
+                        null,
+                        false,
+                        !request.field("trusted").isEmpty(),
+                        DrFormSupport.AUDIT_REASON,
+                        false));
     }
 
     private static HttpResponse<?> formAgain(ConsoleRequest request, String wrong) {

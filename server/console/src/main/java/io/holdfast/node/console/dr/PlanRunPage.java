@@ -6,7 +6,9 @@ import io.holdfast.node.api.PlanApi;
 import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.api.PlanRun.Task;
 import io.holdfast.node.api.PlanRun.TaskState;
+import io.holdfast.node.api.RunMode;
 import io.holdfast.standard.Letters;
+import io.holdfast.standard.Site;
 import io.holdfast.standard.TimeSpan;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -53,6 +55,16 @@ public record PlanRunPage(
 
     public String title() {
         return "Plan %s: %s at %s".formatted(run.request().plan(), run.noun(), run.site());
+    }
+
+    /** Whether this is a plan's move home, after which nothing is left at DR. */
+    public boolean hasEndedTheWay(WayHome way) {
+        return run.mode() == RunMode.MOVE
+                && (run.state() == PlanRun.State.COMPLETE || run.state() == PlanRun.State.COMPLETE_WITH_WARNINGS)
+                && run.site().equals(Site.LOCAL.word())
+                && way.sites().hasLeader()
+                && !way.isOpen()
+                && way.plans().stream().anyMatch(plan -> run.id().equals(plan.run()));
     }
 
     /** A stage's time, against its RTO. */

@@ -4,7 +4,6 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PlanApi;
 import io.holdfast.node.api.PlanRun;
-import io.holdfast.standard.Site;
 import io.holdfast.web.page.PageFormat;
 import io.holdfast.web.page.PageLinks;
 import java.util.ArrayList;
@@ -15,16 +14,18 @@ import org.jspecify.annotations.Nullable;
 public record PlansPage(
         List<PlanApi.PlanReadiness> plans,
         List<PlanRun> runs,
+        WayHome way,
         @Nullable ApiException error) {
     private static final int MAX_PROBLEMS = 10;
 
     /** What a plan lacks, or else that it is ready; then its last test. */
-    public List<ChecklistItem> checks(PlanApi.PlanReadiness plan, boolean isDrActive) {
+    public List<ChecklistItem> checks(PlanApi.PlanReadiness plan) {
         List<ChecklistItem> items = new ArrayList<>();
-        if (!isDrActive && wasLeftAtDr(plan)) {
+        if (!way.sites().isDrActive()
+                && way.away().stream().anyMatch(away -> away.plan().equals(plan.name()))) {
             items.add(new ChecklistItem(
                     "warn",
-                    "Its last run left it at DR: move it home",
+                    "It is still at DR: move it home",
                     "",
                     "",
                     PageLinks.to("/plans", "plan", plan.name(), "kind", PlanRunKind.HOME.word())));
@@ -49,14 +50,5 @@ public record PlansPage(
                                 "",
                                 "/plans/runs/" + plan.lastTest()));
         return items;
-    }
-
-    private boolean wasLeftAtDr(PlanApi.PlanReadiness plan) {
-        return runs.stream()
-                .filter(run -> run.changesClients() && run.request().plan().equals(plan.name()))
-                .filter(run ->
-                        run.state() == PlanRun.State.COMPLETE || run.state() == PlanRun.State.COMPLETE_WITH_WARNINGS)
-                .limit(1)
-                .anyMatch(run -> run.site().equals(Site.DR.word()));
     }
 }

@@ -10,12 +10,19 @@ import io.holdfast.node.api.AdminReportText;
 import io.holdfast.node.api.Apis;
 import io.holdfast.node.api.BackupMark;
 import io.holdfast.node.api.HistoryView;
+import io.holdfast.node.api.Measure;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Outcomes;
 import io.holdfast.node.api.OwnerApi.Certification;
+import io.holdfast.node.api.RecoveryEvent;
+import io.holdfast.node.api.RecoveryHistory;
+import io.holdfast.node.api.RecoveryText;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class AdminReportTest {
@@ -69,6 +76,70 @@ class AdminReportTest {
                                 + "4,3,1,2,1,0,57.1,1970-01-01T00:00:00.000000Z,bad,6h,false,unknown,,5000,9,,");
         assertThat(rows.getFirst().split(",", -1))
                 .hasSameSizeAs(rows.getLast().replace("a,", "a").split(",", -1));
+    }
+
+    private static RecoveryEvent test(RecoveryEvent.Result result, String client, Optional<Double> lost) {
+        var source = new RecoveryEvent.Source(
+                client,
+                "=cmd\n/srv",
+                RecoveryEvent.Fate.RESTORED,
+                null,
+                Measure.of(lost, Optional.of(Duration.ofMinutes(15))),
+                Measure.of(Optional.of(9.0), Optional.empty()));
+        return new RecoveryEvent(
+                new UUID(0, 1),
+                RecoveryEvent.Kind.TEST,
+                "shop",
+                "dr",
+                "ada",
+                FROM,
+                9.5,
+                result,
+                null,
+                List.of(source),
+                0,
+                List.of());
+    }
+
+    private static AdminReport report(RecoveryHistory history) {
+        return new AdminReport(
+                FROM,
+                FROM,
+                BAD_WEEK,
+                List.of(client("db1", null), client("db2", null)),
+                List.of(),
+                List.of(),
+                null,
+                history);
+    }
+
+    @Test
+    void aPlansTestCountsOnlyIfItHasPassed() {
+        RecoveryEvent late = test(RecoveryEvent.Result.COMPLETE, "db1", Optional.of(900.2));
+        RecoveryEvent skipped = test(RecoveryEvent.Result.NOT_TESTED, "db2", Optional.empty());
+        AdminReport report = report(new RecoveryHistory(null, List.of(late, skipped), List.of()));
+        assertThat(AdminReportText.lines(report, 0))
+                .contains("Plan tests: 1 of 2 passed, 1 not tested.", "Failovers and recoveries: none.")
+                .anyMatch(line -> line.endsWith("; 1 tested by an owner or a plan in this period."));
+        assertThat(List.of(late, skipped))
+                .extracting(event -> RecoveryText.loss(event) + "; " + RecoveryText.against(event.losses()))
+                .containsExactly("15 min 1 s; 15m missed", "unknown; 15m, unknown");
+
+        List<String> rows = AdminReportCsv.of(report, AdminReportCsv.Table.RECOVERIES)
+                .lines()
+                .toList();
+        assertThat(rows).hasSize(3).allMatch(row -> row.split(",", -1).length == 20);
+        assertThat(rows.getLast())
+                .endsWith("not tested,9.5,,\"db2\",\"'=cmd /srv\",restored,,,false,900,unknown,9,,no target");
+    }
+
+    @Test
+    void anUnknownHistoryDoesNotReadAsAnEmptyOne() {
+        AdminReport report = report(new RecoveryHistory("No catalog answers", List.of(), List.of()));
+        assertThat(AdminReportText.lines(report, 0))
+                .contains("Plan tests: unknown.", "Failovers and recoveries: unknown.");
+        assertThatThrownBy(() -> AdminReportCsv.of(report, AdminReportCsv.Table.RECOVERIES))
+                .hasMessageContaining("incomplete");
     }
 
     @Test

@@ -197,11 +197,11 @@ class DisasterPagesTest {
                 Optional.empty(),
                 List.of(),
                 Optional.empty(),
-                false);
+                false,
+                new WayHome(sites, AnswerOrError.empty(), needs));
     }
 
-    private static SiteStatusSummary sites(
-            String here, String owner, String active, String passive, int silentSeconds) {
+    static SiteStatusSummary sites(String here, String owner, String active, String passive, int silentSeconds) {
         boolean atDr = owner.equals("dr");
         return new SiteStatusSummary(new StandingView(
                 "acme",
