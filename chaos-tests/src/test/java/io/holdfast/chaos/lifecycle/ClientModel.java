@@ -55,11 +55,17 @@ final class ClientModel {
     private Site lastBackedUp = Site.LOCAL;
     private boolean newKeys;
 
-    /** Whether the stand-in's server is a warm copy, which does not run. */
-    private boolean hasWarmDatabase;
+    /** Whether the stand-in's server does not run, as for a warm copy or a plan's test. */
+    private boolean hasStoppedServer;
 
     /** The data of the stand-in's warm copy, until a restore ends that. */
     private @Nullable Data warmCopy;
+
+    /** Whether the plan of a test exists. It stays until it has run. */
+    private boolean hasTestedPlan;
+
+    /** What the stand-in had when that test passed; null once it has entered service. */
+    private @Nullable Data testedData;
 
     ClientModel(Model model, Client id) {
         this.model = model;
@@ -98,7 +104,7 @@ final class ClientModel {
 
     /** Whether a database server of this machine runs. */
     boolean isReadable(Site machine) {
-        return !hasWarmDatabase || machine != Site.DR;
+        return !hasStoppedServer || machine != Site.DR;
     }
 
     void add() {
@@ -106,7 +112,7 @@ final class ClientModel {
         added = model.newFact();
         running = true;
         newKeys = false;
-        hasWarmDatabase = false;
+        hasStoppedServer = false;
         machines = new Machines(model);
         lastRestore = null;
         warmCopy = null;
@@ -236,7 +242,7 @@ final class ClientModel {
         restore(Site.DR, data());
         forgetRestore();
         warmCopy = data();
-        hasWarmDatabase = id.shipsWal();
+        hasStoppedServer = id.shipsWal();
     }
 
     /** Whether a plan would stop, because others have written to the warm copy. */
@@ -244,17 +250,46 @@ final class ClientModel {
         return machine() == Site.DR && warmCopy != null && !warmCopy.equals(data());
     }
 
+    /** Whether a test must pass, because a run would complete if local were lost now. */
+    boolean canTestPlan() {
+        return exists()
+                && id.hasStandIn()
+                && model.is(Model.Phase.NORMAL)
+                && !hasTestedPlan
+                && isConfirmed()
+                && !wasAttacked()
+                && lateBackups().isEmpty()
+                && (warmCopy == null || warmCopy.equals(dataOf(Site.DR)));
+    }
+
+    void testPlan() {
+        hasTestedPlan = true;
+        testedData = dataOf(Site.DR);
+        hasStoppedServer = id.shipsWal();
+    }
+
+    boolean hasTestedPlan() {
+        return hasTestedPlan;
+    }
+
+    /** Whether a run would find the stand-in as a passed test has left it, so that it must complete without any help. */
+    boolean isTested() {
+        return machine() == Site.DR && data().equals(testedData) && !isStoppedByLateBackup(Site.DR);
+    }
+
     /** The operator first releases the late backups of the machine, since the plan stops for them. */
     void recoverByPlan() {
+        hasTestedPlan &= !isTested();
         if (isStoppedByLateBackup(machine())) {
             backups.forEach(backup -> backup.late = false);
         }
         restore(machine(), newestData());
         confirm();
-        hasWarmDatabase &= machine() != Site.DR;
+        hasStoppedServer &= machine() != Site.DR;
     }
 
     void confirm() {
+        testedData = machine() == Site.DR ? null : testedData;
         machines.putIntoService(machine());
     }
 

@@ -8,7 +8,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.stream.Collectors;
 
-/** Recovers a machine, or moves clients home, by a plan that is written for the purpose. */
+/** Tests a plan, recovers a machine, or moves clients home, by a plan that is written for the purpose. */
 record LivePlan(LifecycleRun run) {
     private static final String PLAN = "lifecycle";
 
@@ -21,16 +21,58 @@ record LivePlan(LifecycleRun run) {
      */
     record Move(ClientModel client, boolean stops, Backup last, Backup first) {}
 
-    /** @param first the backup that the run starts at its end */
-    void recover(LiveClient live, boolean stops, Backup first) throws Exception {
+    /** Writes a client's plan, and requires that its test passes and changes nothing on the stand-in. */
+    void test(LiveClient live) throws Exception {
+        run.awaitStored();
+        live.stopAgent(Site.DR);
         if (live.client.id.shipsWal()) {
+            new Postgres(live.folderOf(Site.DR)).stop();
+        }
+        installHooks(live);
+        new LiveStandIn(live, run.cluster).startIdleAgent(Site.DR);
+        String before = standInFiles(live);
+        addPlan(testedPlan(live), List.of(live));
+        requireComplete(run.commands.attempt("plan", "test", testedPlan(live), "--json"), "the test has not passed");
+        live.stopAgent(Site.DR);
+        Commands.require(standInFiles(live).equals(before), "the test has changed the stand-in's files");
+    }
+
+    private static String testedPlan(LiveClient live) {
+        return PLAN + "-tested-" + live.client.id;
+    }
+
+    /** MariaDB runs meanwhile, so only the rule {@code machine} can compare its data. */
+    private static String standInFiles(LiveClient live) throws IOException {
+        return live.client.id.kind == SourceKind.MARIADB
+                ? ""
+                : Commands.system(
+                        "sh", "-c", "find \"$0\" -type f -printf '%p %s %T@\\n' | sort", live.diskOf(Site.DR));
+    }
+
+    /** Warnings are allowed, as for a cold stand-in, but no task may be left out. */
+    private static JsonNode requireComplete(Commands.Result result, String otherwise) throws IOException {
+        Commands.require(result.succeeded(), otherwise + ": " + result);
+        JsonNode report = result.json();
+        Commands.require(report.path("state").asText().startsWith("COMPLETE"), otherwise + ": " + result);
+        for (JsonNode task : report.path("tasks")) {
+            Commands.require(!task.at("/progress/state").asText().matches("FAILED|SKIPPED"), otherwise + ": " + task);
+        }
+        return report;
+    }
+
+    /**
+     * @param isTested whether to run the plan that has passed its test, and to prepare nothing on the stand-in
+     * @param first the backup that the run starts at its end
+     */
+    void recover(LiveClient live, boolean stops, boolean isTested, Backup first) throws Exception {
+        if (live.client.id.shipsWal() && !isTested) {
             new Postgres(live.folder()).stop();
         }
         // A run does not replace a machine that still answers, as a database's former one does.
         Site other = live.client.machine().other();
         boolean wasOn = run.cluster.processes.aliveNames().contains("agent-" + live.agent(other));
         live.stopAgent(other);
-        JsonNode report = runPlan(List.of(live), stops ? List.of(live) : List.of());
+        JsonNode report = isTested ? runTestedPlan(live) : runPlan(List.of(live), stops ? List.of(live) : List.of());
         if (wasOn) {
             live.startAgent(other);
         }
@@ -79,6 +121,24 @@ record LivePlan(LifecycleRun run) {
         }
     }
 
+    private JsonNode runTestedPlan(LiveClient live) throws Exception {
+        live.awaitNextSecond();
+        JsonNode report = requireComplete(
+                run.commands.attempt("plan", "run", testedPlan(live), "--yes", "--json"),
+                "the plan has passed its test, and its run has not completed");
+        run.commands.eventually("plan", "remove", testedPlan(live), "--yes");
+        return report;
+    }
+
+    private void addPlan(String name, List<LiveClient> clients) throws Exception {
+        run.commands.eventually(
+                "plan",
+                "add",
+                name,
+                "--trusted",
+                clients.stream().map(live -> List.of("--steps", step(live))).toList());
+    }
+
     /**
      * Runs a plan of these clients. If it is refused for late backups, the operator releases them.
      *
@@ -91,12 +151,7 @@ record LivePlan(LifecycleRun run) {
             live.awaitNextSecond();
         }
         String plan = PLAN + "-" + run.step();
-        commands.eventually(
-                "plan",
-                "add",
-                plan,
-                "--trusted",
-                clients.stream().map(live -> List.of("--steps", step(live))).toList());
+        addPlan(plan, clients);
         List<Object> words = List.of("plan", "run", plan, List.of(options), "--yes", "--json");
         Commands.Result result = commands.attempt(words);
         String answer = result.exit() == Commands.REFUSED ? result.err() + result.out() : "";
@@ -128,7 +183,9 @@ record LivePlan(LifecycleRun run) {
         return "{\"name\": \"%s\", \"restore\": [\"%1$s\"]%s}"
                 .formatted(
                         live.name(),
-                        live.client.id.shipsWal() ? ", \"start\": \"start\", \"shutdown\": \"shutdown\"" : "");
+                        live.client.id.shipsWal()
+                                ? ", \"start\": \"start\", \"check\": \"check\", \"shutdown\": \"shutdown\""
+                                : "");
     }
 
     private static void installHooks(LiveClient live) throws IOException {
@@ -136,6 +193,7 @@ record LivePlan(LifecycleRun run) {
             Postgres server = new Postgres(live.folderOf(machine));
             Path hooks = Files.createDirectories(live.agentFolder(machine).resolve("data/hooks"));
             writeProgram(hooks.resolve("start"), server.startScript());
+            writeProgram(hooks.resolve("check"), server.checkScript());
             writeProgram(hooks.resolve("shutdown"), server.shutdownScript());
         }
     }

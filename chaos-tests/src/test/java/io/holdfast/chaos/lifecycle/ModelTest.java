@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ModelTest {
@@ -23,6 +24,13 @@ class ModelTest {
 
     private static ClientModel.Expected only(Data data) {
         return new ClientModel.Expected(Set.of(data), true);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"write:app failover,true", "failover write:app,false", "failover confirm:app,false", "split,false"})
+    void aTestHoldsUntilItsStandInChanges(String steps, boolean holds) {
+        play("add:app test:app " + steps);
+        assertThat(app.isTested()).isEqualTo(holds);
     }
 
     @Test

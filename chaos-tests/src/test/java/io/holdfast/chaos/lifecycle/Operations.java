@@ -232,7 +232,10 @@ final class Operations {
                         "rename",
                         2,
                         "rename the client",
-                        client -> client.exists() && !client.id.shipsWal() && !client.model.is(Phase.SPLIT),
+                        client -> client.exists()
+                                && !client.id.shipsWal()
+                                && !client.hasTestedPlan()
+                                && !client.model.is(Phase.SPLIT),
                         client -> {
                             String name = client.id + "-" + client.model.nextNumber();
                             return run -> run.live(client).rename(name);
@@ -293,6 +296,11 @@ final class Operations {
                                 new LiveStandIn(run.live(client), run.cluster).warm();
                             };
                         }),
+                // Never drawn: Sequences puts it where a run follows.
+                onClient("test", 0, "test the plan that a later 'plan' runs", ClientModel::canTestPlan, client -> {
+                    client.testPlan();
+                    return run -> new LivePlan(run).test(run.live(client));
+                }),
                 onClient(
                         "plan",
                         13,
@@ -304,9 +312,10 @@ final class Operations {
                                 && !client.model.is(Phase.SPLIT),
                         client -> {
                             boolean stops = client.isStoppedByLateBackup(client.machine());
+                            boolean isTested = client.isTested();
                             client.recoverByPlan();
                             Backup backup = client.backUp();
-                            return run -> new LivePlan(run).recover(run.live(client), stops, backup);
+                            return run -> new LivePlan(run).recover(run.live(client), stops, isTested, backup);
                         }),
                 onClient(
                         "confirm",

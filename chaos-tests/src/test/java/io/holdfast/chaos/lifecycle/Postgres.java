@@ -40,6 +40,12 @@ record Postgres(Path folder) {
                 .formatted(programs().resolve("pg_ctl"), data(), folder);
     }
 
+    /** A shell script that succeeds if the server answers a query. */
+    String checkScript() throws IOException {
+        return "#!/bin/sh\nexec %s -Xq -U postgres -h %s -p 5432 -c 'SELECT 1'\n"
+                .formatted(programs().resolve("psql"), folder);
+    }
+
     /** A shell script that shuts the server down in order, if it runs. */
     String shutdownScript() throws IOException {
         return "#!/bin/sh\n[ -e %2$s/postmaster.pid ] || exit 0\nexec setpriv --reuid=postgres --regid=postgres --init-groups --reset-env %1$s stop -D %2$s -m fast\n"

@@ -15,7 +15,7 @@ final class Sequences {
 
     private Sequences() {}
 
-    /** Adds the clients, draws {@code count} steps, and ends with a backup of every client. */
+    /** Adds the clients, draws {@code count} steps, tests one of their plans beforehand, and ends with a backup of every client. */
     static List<Step> draw(long seed, int count, List<Operation> operations) {
         RandomGenerator random = new SplittableRandom(seed);
         Model model = new Model();
@@ -30,7 +30,35 @@ final class Sequences {
             previous = step.client() == null ? previous : step.client();
         }
         steps.add(Step.parse("backup-all"));
+        return operations.contains(Operations.named("test")) ? withPlanTest(steps) : steps;
+    }
+
+    /** Tests the first plan that can be tested while both sites still run, and that then finds its stand-in unchanged. */
+    private static List<Step> withPlanTest(List<Step> steps) {
+        Model model = new Model();
+        int lastNormal = 0;
+        for (int i = 0; i < steps.size(); i++) {
+            Step step = steps.get(i);
+            lastNormal = model.is(Model.Phase.NORMAL) ? i : lastNormal;
+            if (step.operation() == Operations.named("plan")) {
+                List<Step> tested = new ArrayList<>(steps);
+                tested.add(lastNormal, new Step(Operations.named("test"), step.client()));
+                if (withoutImpossible(tested).equals(tested)
+                        && modelAfter(tested.subList(0, i + 1))
+                                .client(step.client())
+                                .isTested()) {
+                    return tested;
+                }
+            }
+            step.applyTo(model);
+        }
         return steps;
+    }
+
+    private static Model modelAfter(List<Step> steps) {
+        Model model = new Model();
+        steps.forEach(step -> step.applyTo(model));
+        return model;
     }
 
     private static Step next(RandomGenerator random, Model model, List<Operation> operations, Client previous) {

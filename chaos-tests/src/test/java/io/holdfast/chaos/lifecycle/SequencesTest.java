@@ -45,6 +45,11 @@ class SequencesTest {
         assertThat(drawn).containsAll(Operations.ALL);
     }
 
+    @Test
+    void theSeedOfTheGateRunsATestedPlan() {
+        assertThat(Sequences.print(draw(101))).containsSubsequence("test:db", "failover", "plan:db");
+    }
+
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
