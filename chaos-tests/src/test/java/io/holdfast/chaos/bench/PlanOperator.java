@@ -203,6 +203,18 @@ final class PlanOperator {
         return moment.micros() / 1e6 - clockMillis / 1e3;
     }
 
+    /** Returns the seconds of {@code plan test}, in a process of its own. It must pass without a warning. */
+    double test(String plan) throws Exception {
+        tell("Testing the plan");
+        startClock();
+        String report = sh(commandLine("plan test " + plan));
+        double ended = seconds();
+        tell(report);
+        figure("the plan's test: %.1f s", ended);
+        tellTasks(commands.lastPlanRun(plan));
+        return ended;
+    }
+
     /**
      * Kills the local nodes, and runs {@code failover --plan} in a process of its own as soon as the pre-flight allows it.
      *

@@ -24,6 +24,7 @@ public final class RecoverBench implements Callable<Integer> {
 
     private static final int FAILED = 3;
     private static final double MAX_GROWTH = 1.5;
+    private static final double MAX_TEST_GROWTH = 2;
     private static final double MIN_SPEEDUP = 5;
 
     private enum Case {
@@ -110,12 +111,8 @@ public final class RecoverBench implements Callable<Integer> {
         }
         ShopRecovery.Times largest = times.getLast();
         if (times.size() > 1) {
-            double growth = largest.holdfast() / times.getFirst().holdfast();
-            addRow(
-                    "time with %s GB, as a share of that with %s GB".formatted(sizes.getLast(), sizes.getFirst()),
-                    growth,
-                    MAX_GROWTH,
-                    String.format(Locale.ROOT, "%.2f times as long, of at most %.1f", growth, MAX_GROWTH));
+            addGrowthRow("time", largest.holdfast() / times.getFirst().holdfast(), MAX_GROWTH);
+            addGrowthRow("plan test", largest.test() / times.getFirst().test(), MAX_TEST_GROWTH);
         }
         double share = largest.holdfast() / largest.restic();
         addRow(
@@ -123,6 +120,14 @@ public final class RecoverBench implements Callable<Integer> {
                 share,
                 1 / MIN_SPEEDUP,
                 String.format(Locale.ROOT, "%.2f times as fast, of at least %.0f", 1 / share, MIN_SPEEDUP));
+    }
+
+    private void addGrowthRow(String what, double growth, double limit) {
+        addRow(
+                "%s with %s GB, as a share of that with %s GB".formatted(what, sizes.getLast(), sizes.getFirst()),
+                growth,
+                limit,
+                String.format(Locale.ROOT, "%.2f times as long, of at most %.1f", growth, limit));
     }
 
     private void addRow(String name, double share, double limit, String words) {
@@ -163,7 +168,6 @@ public final class RecoverBench implements Callable<Integer> {
                 List.of(Site.DR),
                 1,
                 List.of("unshare", "--mount", "sh", "-c", "mount --bind dr trees && exec \"$@\"", "sh"));
-        operator.applyPlan("many", "steps: [{name: all, restore: %s, start: app, check: app}]".formatted(names));
         operator.backUp(names);
         operator.warm(names);
 
@@ -172,6 +176,8 @@ public final class RecoverBench implements Callable<Integer> {
         operator.backUp(names);
         operator.sh("test $(diff -rq trees dr | wc -l) = " + clients);
 
+        // Last, so that the cluster's own test of the new plan does not run beside the recovery.
+        operator.applyPlan("many", "steps: [{name: all, restore: %s, start: app, check: app}]".formatted(names));
         operator.startClock();
         fleet.kill(Site.LOCAL);
         var _ = operator.failOver("many", () -> true);

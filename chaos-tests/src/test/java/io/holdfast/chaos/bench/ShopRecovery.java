@@ -35,8 +35,8 @@ final class ShopRecovery implements AutoCloseable {
 
     private final Random random = new Random(1);
 
-    /** The seconds to the first right answer of all three parts. */
-    record Times(double holdfast, double restic) {}
+    /** The seconds to the first right answer of all three parts, and those of the plan's test. */
+    record Times(double holdfast, double restic, double test) {}
 
     /**
      * What a machine with the newest data answers.
@@ -65,11 +65,9 @@ final class ShopRecovery implements AutoCloseable {
         operator.backUp(ShopMachine.CLIENTS);
         awaitWal();
         operator.warm(ShopMachine.CLIENTS);
-        if (roundTrip) {
-            PlanOperator.tell("Testing the plan");
-            PlanOperator.tell(operator.holdfast("plan", "test", "shop"));
-            operator.figure("the plan's test has passed");
-        }
+        // Not earlier: the cluster would test the new plan by itself, before the stand-ins are warm.
+        applyPlan();
+        double test = operator.test("shop");
 
         operator.stopFollowing(ShopMachine.CLIENTS);
         Expected expected = expectationsOf(local, change(local));
@@ -87,7 +85,7 @@ final class ShopRecovery implements AutoCloseable {
         verify(dr, expected, "local", folder.resolve("local/data.qcow2").toString());
 
         Expected last = roundTrip ? goHome(dr) : expected;
-        return new Times(ours.guest(), restic(dr, last));
+        return new Times(ours.guest(), restic(dr, last), test);
     }
 
     private void fill(ShopMachine local) throws Exception {
@@ -151,6 +149,9 @@ final class ShopRecovery implements AutoCloseable {
         operator.holdfast("client", "set", "db1", "--ship-wal", "--yes");
         local.startAgents(programs);
         dr.startAgents(programs);
+    }
+
+    private void applyPlan() throws Exception {
         operator.applyPlan("shop", """
                 trusted: true
                 steps:
