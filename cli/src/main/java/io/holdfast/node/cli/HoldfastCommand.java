@@ -292,7 +292,7 @@ public final class HoldfastCommand implements Runnable, Terminal.Owner {
     /** Runs a command in a command tree that the caller has built. */
     public static int run(CommandLine line, PrintWriter out, PrintWriter err, String... args) {
         line.registerConverter(UUID.class, HoldfastCommand::parseUuid);
-        line.setOut(out).setErr(err).setCaseInsensitiveEnumValuesAllowed(true);
+        line.setOut(out).setErr(err);
         var errors = new CommandErrorPrinter(out, err, List.of(args).contains("--json"));
         line.setParameterExceptionHandler(errors::handleUsageError);
         line.setExecutionExceptionHandler((e, _, _) -> errors.handleFailure(e));
@@ -340,6 +340,7 @@ public final class HoldfastCommand implements Runnable, Terminal.Owner {
         ResourceCommandFactory.addTo(line);
         BootstrapCommand.addFields(line);
         line.registerConverter(ShortId.class, ShortId::parse);
+        line.setCaseInsensitiveEnumValuesAllowed(true);
 
         line.setUsageHelpLongOptionsMaxWidth(30);
         line.setHelpFactory(Usage::new);
