@@ -39,11 +39,11 @@ class PlanMistakesIT {
                 postgres-start) $cluster status || $cluster start ;;
                 postgres-shutdown) ! $cluster status || $cluster stop ;;
                 mariadb-prepare)
-                    mariadb-admin ping || setsid mariadbd --user=mysql --innodb-log-file-size=8M &>/dev/null &
-                    mariadb-admin --wait=60 --connect-timeout=1 ping ;;
+                    mariadb-admin ping || setsid -f mariadbd --user=mysql --innodb-log-file-size=8M &>/dev/null
+                    until mariadb-admin ping &>/dev/null; do sleep 0.2; done ;;
                 shop-start)
                     /opt/python -V
-                    pgrep -f /srv/www/shop.py || { setsid /opt/python /srv/www/shop.py &>/dev/null & } ;;
+                    pgrep -f /srv/www/shop.py || setsid -f /opt/python /srv/www/shop.py &>/dev/null ;;
                 shop-stop) pkill -f /srv/www/shop.py || true ;;
             esac
             """;
