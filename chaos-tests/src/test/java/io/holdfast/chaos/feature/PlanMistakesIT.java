@@ -172,7 +172,7 @@ class PlanMistakesIT {
 
     private void awaitNoLeftovers(AppMachine machine) throws Exception {
         String list =
-                "ls %s/isolation; pgrep -a -x systemd-nspawn; pgrep -af '^sleep infinity'; findmnt -t overlay; true";
+                "set +e; ls %s/isolation; pgrep -a -x systemd-nspawn; pgrep -af '^sleep infinity'; findmnt -t overlay; true";
         cluster.await(() -> machine.sh(list.formatted(machine.data())), String::isEmpty);
     }
 

@@ -72,7 +72,7 @@ record IsolatedNetwork(UUID run, List<Machine> machines, int self, String device
     String addressCommands() {
         List<String> all = new ArrayList<>(addresses);
         if (all.stream().noneMatch(one -> one.startsWith(addressOf(self) + "/"))) {
-            all.addFirst(addressOf(self) + (needsSpareAddress(self) ? "/15" : "")); // or it is behind NAT
+            all.add(addressOf(self) + (needsSpareAddress(self) ? "/15" : "")); // or it is behind NAT
         }
         StringBuilder lines = new StringBuilder("link set " + device + " up\n");
         all.forEach(one ->

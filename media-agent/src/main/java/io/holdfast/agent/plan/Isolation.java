@@ -58,7 +58,8 @@ public final class Isolation implements AutoCloseable {
         List<String> command = new ArrayList<>();
         if (Files.isDirectory(Path.of("/run/systemd/system"))) {
             // The agent's own unit may make neither control groups nor network devices.
-            command.addAll(List.of("systemd-run", "--quiet", "--pipe", "--collect", "--property=Delegate=yes"));
+            command.addAll(List.of(
+                    "systemd-run", "--quiet", "--no-ask-password", "--pipe", "--collect", "--property=Delegate=yes"));
             command.add("--unit=holdfast-test-" + folder.getFileName());
         }
         command.addAll(List.of("bash", folder.resolve(SCRIPT).toString()));

@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
@@ -30,20 +29,26 @@ public final class Isolations {
             try (Stream<Path> leftovers = Files.list(folder)) {
                 for (Path leftover : leftovers.toList()) {
                     if (leftover.getFileName().toString().matches("\\d+")) {
-                        new ProcessBuilder(List.of("rm", "-rf", "--one-file-system", leftover.toString())).start();
+                        remove(leftover);
                     }
                 }
             }
         }
     }
 
+    private static void remove(Path copy) throws IOException {
+        new ProcessBuilder("rm", "-rf", "--one-file-system", copy.toString()).start();
+    }
+
     /** Makes a copy, tells the caller, and keeps it until the monitor is cancelled. */
     public void hold(IsolateOrder order, JobMonitor monitor, Consumer<ActionReply> replies)
             throws IOException, InterruptedException {
+        Path copy = Files.createTempDirectory(Files.createDirectories(folder), "");
         Isolation isolation;
         try {
-            isolation = Isolation.start(Files.createTempDirectory(Files.createDirectories(folder), ""), order);
+            isolation = Isolation.start(copy, order);
         } catch (IOException e) {
+            remove(copy);
             replies.accept(ActionReply.newBuilder().setMessage(ErrorText.of(e)).build());
             return;
         }

@@ -234,9 +234,18 @@ public final class FilesMethod implements Method {
                             undoFolder(order.getUndoes()).map(CreatedFiles::new))
                     : null;
             if (order.getDryRun()) {
+                RoomEstimate room = new RoomEstimate(spec.target());
                 RestorePreview.Result seen = new RestorePreview(
-                                spec, restore.key(), storage, monitor, sync, RestorePreview.Changes.IGNORED)
+                                spec,
+                                restore.key(),
+                                storage,
+                                monitor,
+                                sync,
+                                order.getByPlan() ? room : RestorePreview.Changes.IGNORED)
                         .run();
+                if (order.getByPlan()) {
+                    room.require(seen.bytes(), monitor);
+                }
                 return withCautions(
                         outcome(seen, folder, monitor.warnings()), order, seen.privileged(), seen.symlinkNotice());
             }

@@ -107,6 +107,32 @@ class RestoreOutcomeTest {
     }
 
     @Test
+    void aPlansDryRunRefusesWhatCannotFitInPlaceOfWhatIsThere() throws Exception {
+        assumeTrue(Posix.isRoot());
+        Path small = Files.createDirectory(dir.resolve("small"));
+        assumeTrue(run("mount", "-t", "tmpfs", "-o", "size=1m", "small", small.toString()));
+        try {
+            RestoreOrder.Builder order = RestoreOrder.newBuilder()
+                    .setDryRun(true)
+                    .setByPlan(true)
+                    .setOverwrite(RestoreOrder.Overwrite.CHANGED);
+            Files.writeString(small.resolve("old"), "o".repeat(900_000));
+            Files.writeString(source.resolve("new"), "n".repeat(900_000));
+            assertThat(message(":delete", small, order)).contains("1 would be removed");
+
+            Files.writeString(source.resolve("more"), "m".repeat(900_000));
+            assertThatThrownBy(() -> message(":delete", small, order))
+                    .hasMessageContaining("bytes free, and the data takes");
+        } finally {
+            assertThat(run("umount", small.toString())).isTrue();
+        }
+    }
+
+    private static boolean run(String... command) throws Exception {
+        return new ProcessBuilder(command).start().waitFor() == 0;
+    }
+
+    @Test
     void aThiefsLinkDoesNotLeadHisNextPieceElsewhere() throws Exception {
         assumeTrue(Posix.isRoot());
         Path outside = Files.createDirectory(dir.resolve("outside"));
