@@ -230,6 +230,7 @@ final class ServiceWiring {
                 jobs.wal::status,
                 pieces::ls,
                 request -> wholeApi.get().changes(request),
+                jobs.methodPush::pushHooks,
                 request -> wholeApi.get().switchover(request),
                 audit,
                 clock);

@@ -164,7 +164,7 @@ public final class RecoveryText {
     }
 
     public static List<Measure> listOf(@Nullable Measure measure) {
-        return Stream.ofNullable(measure).toList();
+        return measure == null ? List.of() : List.of(measure);
     }
 
     public static String time(@Nullable Measure measure) {

@@ -325,6 +325,14 @@ public final class MethodPushService implements MethodApi, JobRunner.Preparation
         }
     }
 
+    /** For a machine that was off, and is to run a hook before any job. One that is still missing fails when it is run. */
+    public void pushHooks(Client client, Endpoint address) {
+        MethodStatements statements = MethodStatements.from(clusterState.get());
+        if (!statements.hookDates(client.id()).isEmpty()) {
+            prepareHooks(client, address, statements, _ -> {});
+        }
+    }
+
     private void prepareHooks(Client client, Endpoint address, MethodStatements statements, Consumer<LogLine> log) {
         try {
             for (HookCheck check : hooks.push(client, address, statements)) {

@@ -40,6 +40,10 @@ record AgentOrders(PlanContext context, PlanRun run, Task task, Client client, U
                 .agentOf(member);
     }
 
+    void pushHooks() {
+        context.pushHooks().accept(client, agentOf(client));
+    }
+
     /** Runs a hook or a check, or starts or stops a guest. */
     TaskResult act() {
         boolean isGuest = task.kind() != Kind.CHECK && Source.isNamed(task.subject());

@@ -14,6 +14,7 @@ import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.Uuid7;
@@ -44,6 +45,7 @@ public record PlanContext(
         Function<Client, List<ClientView.Wal>> walStatus,
         Function<Requests.Listing, List<EntryView>> ls,
         Function<BrowseApi.Comparison, BrowseApi.ChangeList> compare,
+        BiConsumer<Client, Endpoint> pushHooks,
         Consumer<Requests.Switchover> switchover,
         Audit audit,
         InstantSource clock) {

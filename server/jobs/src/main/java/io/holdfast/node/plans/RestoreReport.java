@@ -18,6 +18,7 @@ import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.EndReason;
 import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Source;
+import io.holdfast.standard.SourceKind;
 import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
@@ -78,6 +79,11 @@ record RestoreReport(ClusterState state, PlanRun run, Task task, Client client, 
         boolean isInUse = job.reason() == EndReason.SERVER_RUNS
                 || (job.reason() == EndReason.REFUSED
                         && (SourceRestores.isGuest(task.subject()) || SourceRestores.isDisk(task.subject())));
+        if (purpose == Purpose.PREVIEW && job.reason() == EndReason.REFUSED && liesInEarlierSource()) {
+            return new TaskResult(
+                    TaskState.WARNING,
+                    "Not previewed, perhaps only because its folder is not restored yet: " + job.message());
+        }
         if (purpose == Purpose.PREVIEW
                 && !hasRunHooks
                 && ((isDown && hasHookBefore(Kind::starts))
@@ -87,6 +93,23 @@ record RestoreReport(ClusterState state, PlanRun run, Task task, Client client, 
         }
         return TaskResult.failed(
                 (isDown ? "Start its server, or let the step's 'prepare' hook do that. " : "") + job.message());
+    }
+
+    /** Whether it is an SQLite file in a folder that an earlier step restores. */
+    private boolean liesInEarlierSource() {
+        if (!Source.isNamed(task.subject())
+                || !Source.parse(task.subject()).method().equals(SourceKind.SQLITE.method())) {
+            return false;
+        }
+        List<Task> restores = run.tasksOf(Kind.RESTORE).stream()
+                .filter(other -> other.clientName().equals(task.clientName()))
+                .toList();
+        return restores.stream()
+                .filter(own -> own.subject().equals(task.subject()))
+                .anyMatch(own -> restores.stream()
+                        .anyMatch(other -> other.stage() < own.stage()
+                                && ClientResource.isIn(
+                                        Source.parse(task.subject()).what(), other.subject())));
     }
 
     /** Whether such a hook runs on this machine before the real restore. */

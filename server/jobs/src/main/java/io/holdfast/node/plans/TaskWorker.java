@@ -210,6 +210,9 @@ final class TaskWorker {
             return RestoreRules.refusalOfUnconfirmedWork(client.name(), machine, queries.activeSite());
         }
         AgentOrders orders = new AgentOrders(context, run, task, client, id);
+        if (task.kind() == Kind.PROBE || task.kind() == Kind.PREPARE) {
+            orders.pushHooks();
+        }
         return switch (task.kind()) {
             case STOP, SHUTDOWN, PREPARE, START, CHECK -> orders.act();
             case PROBE -> orders.probe();
