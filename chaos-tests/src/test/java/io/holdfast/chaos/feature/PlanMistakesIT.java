@@ -48,16 +48,6 @@ class PlanMistakesIT {
             esac
             """;
 
-    private static final String PLAN = """
-            plans:
-              shop:
-                trusted: true
-                autoTest: false
-                steps:
-                  - {name: database, restore: db1, start: postgres, check: 5432, shutdown: postgres}
-                  - {name: web, restore: web1, start: shop, check: "http://localhost/health", stop: shop, timeout: 30s%s}
-            """;
-
     private AutoCloseable network;
     private SmallCluster cluster;
     private AppMachine db;
@@ -118,11 +108,9 @@ class PlanMistakesIT {
     }
 
     private void addClient(String name, int host, String sources) {
-        String command = "client add %s --address 10.97.0.%d:3456 --dr-address 10.97.0.%d:3456 --passphrase-file %s %s";
-        cluster.says(
-                0,
-                command.formatted(name, host, 100 + host, cluster.passphrase, sources)
-                        .split(" ", 0));
+        String command = "client add %s --address 10.97.0.%d:3456 --dr-address 10.97.0.%d:3456 --passphrase-file %s %s"
+                .formatted(name, host, 100 + host, cluster.passphrase, sources);
+        cluster.says(0, command.split(" ", 0));
     }
 
     private Path hooks() throws Exception {
@@ -151,7 +139,15 @@ class PlanMistakesIT {
     }
 
     private void apply(String moreKeys) throws Exception {
-        Path file = Files.writeString(cluster.folder.resolve("shop.yaml"), PLAN.formatted(moreKeys));
+        Path file = Files.writeString(cluster.folder.resolve("shop.yaml"), """
+            plans:
+              shop:
+                trusted: true
+                autoTest: false
+                steps:
+                  - {name: database, restore: db1, start: postgres, check: 5432, shutdown: postgres}
+                  - {name: web, restore: web1, start: shop, check: "http://localhost/health", stop: shop, timeout: 30s%s}
+            """.formatted(moreKeys));
         cluster.says(0, "apply", "-f", file.toString(), "--yes");
     }
 
@@ -172,8 +168,9 @@ class PlanMistakesIT {
 
     private void awaitNoLeftovers(AppMachine machine) throws Exception {
         String list =
-                "set +e; ls %s/isolation; pgrep -a -x systemd-nspawn; pgrep -af '^sleep infinity'; findmnt -t overlay; true";
-        cluster.await(() -> machine.sh(list.formatted(machine.data())), String::isEmpty);
+                "set +e; ls %s/isolation; pgrep -a -x systemd-nspawn; pgrep -af '^sleep infinity'; findmnt -t overlay; true"
+                        .formatted(machine.data());
+        cluster.await(() -> machine.sh(list), String::isEmpty);
     }
 
     @Test

@@ -116,6 +116,7 @@ class RestoreOutcomeTest {
                     .setDryRun(true)
                     .setByPlan(true)
                     .setOverwrite(RestoreOrder.Overwrite.CHANGED);
+            Files.copy(source.resolve("plain"), small.resolve("plain"));
             Files.writeString(small.resolve("old"), "o".repeat(900_000));
             Files.writeString(source.resolve("new"), "n".repeat(900_000));
             assertThat(message(":delete", small, order)).contains("1 would be removed");

@@ -2,8 +2,8 @@ package io.holdfast.node.health;
 
 import io.holdfast.node.api.MethodApi.Check;
 import io.holdfast.node.health.HealthChecks.Fact;
+import io.holdfast.standard.Letters;
 import java.util.List;
-import java.util.Locale;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -38,7 +38,7 @@ public final class MethodHealthChecks {
         boolean alike = checks.stream().map(Check::problem).distinct().count() == 1;
         return Fact.stated(
                 "not-pushed",
-                kind.toLowerCase(Locale.ROOT) + " " + first.method() + " at site " + first.site(),
+                Letters.lower(kind) + " " + first.method() + " at site " + first.site(),
                 "%s %s cannot be delivered to %s %s%s at site %s%s: %s"
                         .formatted(
                                 kind,
