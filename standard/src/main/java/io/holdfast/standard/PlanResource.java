@@ -25,8 +25,8 @@ public record PlanResource(
     public static final String STEPS_KEY = "steps";
 
     public static final String TEST_SCHEDULE_KEY = "testSchedule";
-    public static final String AUTO_TEST_KEY = "autoTest";
-    static final List<String> FIELDS = List.of(STEPS_KEY, "trusted", TEST_SCHEDULE_KEY, AUTO_TEST_KEY);
+    public static final String NO_AUTO_TEST_KEY = "noAutoTest";
+    static final List<String> FIELDS = List.of(STEPS_KEY, "trusted", TEST_SCHEDULE_KEY, NO_AUTO_TEST_KEY);
     private static final int MAX_STEPS = 100;
 
     public PlanResource {
@@ -77,7 +77,7 @@ public record PlanResource(
                         .toList(),
                 BackupRules.parseFlag(info, "trusted"),
                 info.optional(TEST_SCHEDULE_KEY),
-                info.optional(AUTO_TEST_KEY).isEmpty() || BackupRules.parseFlag(info, AUTO_TEST_KEY));
+                !BackupRules.parseFlag(info, NO_AUTO_TEST_KEY));
     }
 
     public Resource toResource(UUID id) {
@@ -87,7 +87,7 @@ public record PlanResource(
             info.put("trusted", "true");
         }
         if (!autoTest) {
-            info.put(AUTO_TEST_KEY, "false");
+            info.put(NO_AUTO_TEST_KEY, "true");
         }
         testSchedule.ifPresent(schedule -> info.put(TEST_SCHEDULE_KEY, schedule));
         return ResourceInfo.newResource(id, Resource.Type.PLAN, name, info);

@@ -143,7 +143,7 @@ class PlanMistakesIT {
             plans:
               shop:
                 trusted: true
-                autoTest: false
+                noAutoTest: true
                 steps:
                   - {name: database, restore: db1, start: postgres, check: 5432, shutdown: postgres}
                   - {name: web, restore: web1, start: shop, check: "http://localhost/health", stop: shop, timeout: 30s%s}

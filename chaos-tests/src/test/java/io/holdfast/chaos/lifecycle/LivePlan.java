@@ -136,6 +136,7 @@ record LivePlan(LifecycleRun run) {
                 "add",
                 name,
                 "--trusted",
+                "--no-auto-test", // the model must know of every test
                 clients.stream().map(live -> List.of("--steps", step(live))).toList());
     }
 

@@ -1,5 +1,6 @@
 package io.holdfast.node.api;
 
+import io.holdfast.node.api.PlanRun.State;
 import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +16,7 @@ public record PlanPlace(
         List<String> clients,
         Place place,
         @Nullable UUID run,
-        PlanRun.@Nullable State runState) {
+        @Nullable State runState) {
     public PlanPlace {
         clients = List.copyOf(clients);
     }

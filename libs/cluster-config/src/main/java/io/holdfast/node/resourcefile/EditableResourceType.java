@@ -240,9 +240,9 @@ public enum EditableResourceType {
             reference(PlanResource.TEST_SCHEDULE_KEY, Resource.Type.SCHEDULE, "When it is tested, instead of weekly.")
                     .asOptional(),
             optional(
-                    PlanResource.AUTO_TEST_KEY,
+                    PlanResource.NO_AUTO_TEST_KEY,
                     BOOLEAN_LABEL,
-                    "It is tested weekly, and after each change. Default: true.")),
+                    "It is tested neither weekly nor after a change, but only by hand and on its own schedule.")),
     OWNER(
             Resource.Type.OWNER,
             "owners",
