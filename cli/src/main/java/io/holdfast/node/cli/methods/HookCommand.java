@@ -91,8 +91,10 @@ public final class HookCommand {
         }
 
         /** Returns the clients that the options name; without options, those that have the hook. */
-        Map<UUID, ClientResource> choose(ClusterClient cluster, HookClientOptions options) {
-            return options.isEmpty() ? holders() : Maps.filterKeys(clients, options.choose(cluster, clients)::contains);
+        Map<UUID, ClientResource> choose(ClusterClient cluster, HookClientOptions clientOptions) {
+            return clientOptions.isEmpty()
+                    ? holders()
+                    : Maps.filterKeys(clients, clientOptions.choose(cluster, clients)::contains);
         }
 
         /** Returns a new statement with only the entries of the other clients, which must have a valid signature. */
@@ -176,15 +178,15 @@ public final class HookCommand {
         private @Nullable Path path;
 
         @Mixin
-        private HookClientOptions options = new HookClientOptions();
+        private HookClientOptions clientOptions = new HookClientOptions();
 
         @Override
         public int run(ClusterClient cluster, CommandOutput output) throws IOException {
             HookStatement.requireName(name);
             HookStatement.File file = HookFile.read(Objects.requireNonNull(path));
             Edit edit = Edit.of(cluster, name);
-            Map<UUID, ClientResource> chosen = edit.choose(cluster, options);
-            if (options.isEmpty()) {
+            Map<UUID, ClientResource> chosen = edit.choose(cluster, clientOptions);
+            if (clientOptions.isEmpty()) {
                 requireOneVersion(edit);
             }
             HookStatement others = edit.without(chosen);
@@ -221,7 +223,7 @@ public final class HookCommand {
         private String name = "";
 
         @Mixin
-        private HookClientOptions options = new HookClientOptions();
+        private HookClientOptions clientOptions = new HookClientOptions();
 
         @Mixin
         private ConfirmationOptions confirmation = new ConfirmationOptions();
@@ -231,10 +233,10 @@ public final class HookCommand {
             Edit edit = Edit.of(cluster, name);
             var _ = requireHook(edit.repository(), name);
             Map<UUID, ClientResource> chosen =
-                    Maps.filterKeys(edit.choose(cluster, options), edit.holders()::containsKey);
+                    Maps.filterKeys(edit.choose(cluster, clientOptions), edit.holders()::containsKey);
             if (chosen.isEmpty()) {
                 throw CliException.failed(
-                        (options.isEmpty() ? "No client" : "None of these clients") + " has a signed hook " + name
+                        (clientOptions.isEmpty() ? "No client" : "None of these clients") + " has a signed hook " + name
                                 + ".",
                         "See: holdfast hook list");
             }
