@@ -47,6 +47,10 @@ final class PlanAdvice {
                     addAfterRecovery(run, lines);
                 } else if (run.mode() == RunMode.TEST) {
                     lines.add(verdictOfTest(run) + " Production and the warm copies are untouched.");
+                    if (run.tasksOf(Kind.ISOLATE).size() > 1) {
+                        lines.add(
+                                "In the test, the clients' names led to DR. In a real run they must too: see to that in DNS, in the stand-ins' /etc/hosts, or in a prepare hook.");
+                    }
                 }
             }
             case FAILED -> {

@@ -82,7 +82,13 @@ final class PlanRunPrinter {
 
     static String format(PlanRun run) {
         List<String> lines = new ArrayList<>();
-        for (int i = 0; i < run.stages().size(); i++) {
+        // What would have followed a failed pre-flight would only bury the failure.
+        int shown = run.tasks().stream()
+                .filter(task -> run.changesClients() && task.kind().isPreflight() && task.state() == TaskState.FAILED)
+                .map(task -> task.stage() + 1)
+                .findFirst()
+                .orElse(run.stages().size());
+        for (int i = 0; i < shown; i++) {
             Long rto = run.stages().get(i).rtoSeconds();
             List<Task> tasks = run.tasksOf(i);
             lines.add(run.stages().get(i).name()
@@ -125,8 +131,10 @@ final class PlanRunPrinter {
 
     /** Like {@link #format}, and says how to take back a run that has ended and has replaced something. */
     static String report(ClusterClient cluster, PlanRun run) {
-        boolean isUndoable =
-                run.changesClients() && run.state().hasEnded() && JobCommandSupport.isUndoable(cluster, run.id());
+        boolean isUndoable = run.changesClients()
+                && run.state().hasEnded()
+                && !run.hasTurnedBack()
+                && JobCommandSupport.isUndoable(cluster, run.id());
         return format(run) + (isUndoable ? "\n" + UndoCopy.hint(run.id()) : "");
     }
 }

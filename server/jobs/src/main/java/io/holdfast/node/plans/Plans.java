@@ -2,6 +2,7 @@ package io.holdfast.node.plans;
 
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.GuestApi.GuestState;
+import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PlanApi;
 import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.api.RunMode;
@@ -21,6 +22,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 
 /** Finds plans, and says how well they are prepared. Pure. */
 public final class Plans {
@@ -143,8 +145,12 @@ public final class Plans {
                 isAway ? Site.LOCAL : Site.DR,
                 false,
                 nowMicros);
+        List<Preflight.Finding> findings = preflight.findings();
         List<String> problems = new ArrayList<>(
-                preflight.findings().stream().map(Preflight.Finding::toString).toList());
+                findings.stream().map(Preflight.Finding::toString).toList());
+        if (isAway && findings.stream().noneMatch(Preflight.Finding::blocks)) {
+            refusalOfWayHome(queries, plan, nowMicros).ifPresent(problems::add);
+        }
         problems.addAll(lastFindings(queries, plan));
         Optional<PlanRun> test = RunStore.tests(queries.state(), plan.name())
                 .filter(run -> run.state().hasEnded())
@@ -157,6 +163,19 @@ public final class Plans {
                 test.map(PlanRun::id).orElse(null),
                 test.map(PlanRun::state).orElse(null),
                 test.map(PlanRun::ended).orElse(null));
+    }
+
+    /** What only the planned tasks show, such as a late backup that they would pass over. */
+    private static Optional<String> refusalOfWayHome(StateQueries queries, PlanResource plan, long nowMicros) {
+        var request = new PlanApi.PlanStart(
+                new UUID(0, 0), plan.name(), false, Site.LOCAL.word(), true, null, false, false, null, false);
+        try {
+            LateBackupGuard.check(
+                    queries.state(), RunPlanner.plan(queries, request, "", Moment.of(nowMicros)), _ -> false);
+            return Optional.empty();
+        } catch (ApiException e) {
+            return Optional.of(e.getMessage() + ". " + e.next());
+        }
     }
 
     /** What the machines have said: the failures of the newest test, dry run or run. */
