@@ -6,7 +6,7 @@
 <%-- Leads from a lost site until every plan is home. It has one form at most, and offers a plan before a bare switchover. --%>
 !{var way = model.way(); var report = model.report().value(); boolean bare = way.needsOnlySwitchover() || model.asksForSwitchover(visit.field("show"));}
 <div class="cols">
-  <section class="block" aria-labelledby="way-steps"><header><h2 id="way-steps">The way home</h2></header>
+  <section class="block" aria-labelledby="way-steps"><header><h2 id="way-steps">Failback</h2></header>
     @template.dr.checks(way.steps())
     @if(report != null && !way.sites().inSync() && report.bytesMissing() > 0)<p class="note">Transferred: ${io.holdfast.node.api.Sizes.of(report.bytesMoved())} of ${io.holdfast.node.api.Sizes.of(report.bytesMissing())}</p>@endif
     @template.dr.gone(visit)
