@@ -156,7 +156,8 @@ final class ShopRecovery implements AutoCloseable {
                 trusted: true
                 steps:
                   - {name: database, restore: db1, start: app, check: 5432, shutdown: app}
-                  - {name: web, restore: [web1, host1], start: app, check: "%s", stop: app}
+                  - {name: web, restore: web1, start: app, check: "%s", stop: app}
+                  - {name: guest, restore: host1}
                 """.formatted(ShopMachine.URL));
     }
 
