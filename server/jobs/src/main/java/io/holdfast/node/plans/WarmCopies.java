@@ -146,7 +146,8 @@ public final class WarmCopies {
                         .filter(task -> client.id().equals(task.client())
                                 && task.subject().equals(source))
                         .filter(task -> task.machine().equals(Site.LOCAL.word())
-                                && task.state().letsPass())
+                                && (task.state() == PlanRun.TaskState.DONE
+                                        || task.state() == PlanRun.TaskState.WARNING))
                         .map(PlanRun.Task::progress)
                         .anyMatch(restore -> restore.started() != null
                                 && restore.ended() != null
