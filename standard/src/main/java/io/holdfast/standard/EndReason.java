@@ -17,10 +17,12 @@ public enum EndReason {
     TARGET_IN_USE,
     /** A restore has written nothing, because what it would replace has no undo copy yet. */
     UNSAVED,
-    /** A restore was refused because a server runs in its target folder. In a dry run, every other check has passed. */
-    SERVER_RUNS,
+    /** A restore was refused because a server, a guest or a program uses its target. In a dry run, every other check has passed. */
+    TARGET_RUNS,
     /** A restore was refused because the server that would load the dump does not answer. What only it can tell is unchecked. */
     SERVER_DOWN,
+    /** A restore was refused because the folder of its target is missing. Nothing else is checked. */
+    NO_FOLDER,
 
     /** Any other reason; the message says which. */
     OTHER;
@@ -40,7 +42,7 @@ public enum EndReason {
 
     /** Whether the request or its target is at fault, and not the backup. */
     public boolean isRefusal() {
-        return this == REFUSED || this == SERVER_RUNS || this == SERVER_DOWN;
+        return this == REFUSED || this == TARGET_RUNS || this == SERVER_DOWN || this == NO_FOLDER;
     }
 
     /** Whether the cause could be a client that slept, shut down or lost its network. */

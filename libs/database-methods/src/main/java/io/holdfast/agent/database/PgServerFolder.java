@@ -144,7 +144,7 @@ record PgServerFolder(PgDataFolder data) {
 
     JobFailed serverRuns() {
         return new JobFailed(
-                EndReason.SERVER_RUNS, "A server runs in " + path() + "; nothing was restored. Stop it first");
+                EndReason.TARGET_RUNS, "A server runs in " + path() + "; nothing was restored. Stop it first");
     }
 
     /** Stops the private server that a killed agent has left. */

@@ -10,6 +10,7 @@ import io.holdfast.agent.stream.RunningProgram;
 import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.agent.stream.StreamMethod;
 import io.holdfast.standard.DatabaseNames;
+import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Identifier;
 import io.holdfast.transport.wire.RpcErrors;
 import java.io.IOException;
@@ -80,7 +81,8 @@ record SqliteMethod(String version, Path home) implements StreamMethod {
         Path file = file(output);
         return stored -> {
             if (!Files.isDirectory(file.resolveSibling(""))) {
-                throw JobFailed.refusal(
+                throw new JobFailed(
+                        EndReason.NO_FOLDER,
                         "There is no folder %s; nothing was restored. Create it first".formatted(file.getParent()));
             }
             Place place = locate(file);

@@ -6,6 +6,7 @@ import io.holdfast.agent.files.BlockFile;
 import io.holdfast.agent.files.ImageLock;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.standard.EndReason;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -41,8 +42,10 @@ record DiskUsers(Path path, Path home, JobMonitor monitor) {
     void requireUnused(ImageLock lock) throws IOException {
         Optional<Use> use = findUse(lock);
         if (use.isPresent()) {
-            throw JobFailed.refusal("%s is %s; nothing was restored. %s"
-                    .formatted(path, use.get().state(), use.get().nextStep()));
+            throw new JobFailed(
+                    EndReason.TARGET_RUNS,
+                    "%s is %s; nothing was restored. %s"
+                            .formatted(path, use.get().state(), use.get().nextStep()));
         }
     }
 

@@ -6,6 +6,7 @@ import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.agent.stream.WarmCopy;
 import io.holdfast.common.DurableFile;
 import io.holdfast.common.ErrorText;
+import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.RestoreSpec.Flag;
@@ -145,6 +146,9 @@ record GuestRestore(LibvirtHost host, Path home, StoredDump stored, String name,
         Path xml = newFile("guest", ".xml");
         FormerGuest former =
                 defineGuest && existing.isPresent() ? FormerGuest.keep(host, home, stored, existing.get()) : null;
+        if (stored.dryRun() && existing.isPresent()) {
+            requireShutOff(existing.get()); // last, so that a plan knows that its stop removes the only obstacle
+        }
         if (!stored.dryRun()) {
             writeGuestFiles(origin, guest, images, state);
             DurableFile.writePrivate(xml, guest.xml().getBytes(StandardCharsets.UTF_8));
@@ -351,11 +355,18 @@ record GuestRestore(LibvirtHost host, Path home, StoredDump stored, String name,
                             .formatted(name));
         }
         GuestDefinition old = new GuestDefinition(host.virsh("dumpxml", uuid));
-        if (host.isInUse(uuid)) {
-            throw JobFailed.refusal(
-                    "Guest %s is running or saved; nothing was restored. Shut it down first".formatted(name));
+        if (!stored.dryRun()) {
+            requireShutOff(uuid);
         }
         return old.disks().stream().map(disk -> disk.path() + disk.volume()).toList();
+    }
+
+    private void requireShutOff(String uuid) throws IOException {
+        if (host.isInUse(uuid)) {
+            throw new JobFailed(
+                    EndReason.TARGET_RUNS,
+                    "Guest %s is running or saved; nothing was restored. Shut it down first".formatted(name));
+        }
     }
 
     private Path newFile(String part, String extension) {

@@ -33,6 +33,7 @@ import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.TagRule;
@@ -474,6 +475,13 @@ final class JobFinalizer {
                             + ended.message().replaceFirst("[.;] (Start|Check|Data|run) .*", "")
                             + ")",
                     EndReason.INTERRUPTED);
+        }
+        if (reason == EndReason.SERVER_DOWN
+                && job.filter(j -> j.isRestore() && JobPlanner.isDryRun(j.job()))
+                        .flatMap(j -> j.input().param(RestoreSpec.SOURCE_PARAM))
+                        .isPresent()) {
+            // Only the plan's task knows whether a hook starts that server in time.
+            return ended.withOutcome(JobState.CANCELLED, ended.message(), reason);
         }
         return ended.state() == JobState.FAILED || ended.state() == JobState.CANCELLED
                 ? ended.withOutcome(ended.state(), ended.message(), reason)

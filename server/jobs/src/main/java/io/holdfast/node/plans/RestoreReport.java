@@ -76,20 +76,21 @@ record RestoreReport(ClusterState state, PlanRun run, Task task, Client client, 
                     "its server does not run in isolation. Let systemd or the step's 'prepare' hook start it");
         }
         boolean hasRunHooks = task.kind() == Kind.PREVIEW && run.mode() == RunMode.MOVE;
-        boolean isInUse = job.reason() == EndReason.SERVER_RUNS
-                || (job.reason() == EndReason.REFUSED
-                        && (SourceRestores.isGuest(task.subject()) || SourceRestores.isDisk(task.subject())));
-        if (purpose == Purpose.PREVIEW && job.reason() == EndReason.REFUSED && liesInEarlierSource()) {
-            return new TaskResult(
-                    TaskState.WARNING,
-                    "Not previewed, perhaps only because its folder is not restored yet: " + job.message());
-        }
-        if (purpose == Purpose.PREVIEW
-                && !hasRunHooks
-                && ((isDown && hasHookBefore(Kind::starts))
-                        || (isInUse && hasHookBefore(kind -> kind.stops() || kind == Kind.PREPARE)))) {
-            return new TaskResult(
-                    TaskState.WARNING, "Not previewed, perhaps only because no hook has run: " + job.message());
+        boolean mayBeCured = switch (job.reason()) {
+            case NO_FOLDER -> liesInEarlierSource();
+            case SERVER_DOWN -> !hasRunHooks && hasHookBefore(Kind::starts);
+            case TARGET_RUNS -> !hasRunHooks && hasHookBefore(kind -> kind.stops() || kind == Kind.PREPARE);
+            default -> false;
+        };
+        if (purpose == Purpose.PREVIEW && mayBeCured) {
+            // The restore that follows will tell, except in a test's copy, where that program may not run at all.
+            boolean isTriedLater = task.kind() == Kind.PREVIEW
+                    && (run.mode() != RunMode.TEST || job.reason() != EndReason.TARGET_RUNS);
+            return isTriedLater
+                    ? TaskResult.done("Left to the restore, after the hooks and steps before it")
+                    : new TaskResult(
+                            TaskState.WARNING,
+                            "This fails unless a hook or step before it removes the cause: " + job.message());
         }
         return TaskResult.failed(
                 (isDown ? "Start its server, or let the step's 'prepare' hook do that. " : "") + job.message());
