@@ -239,6 +239,10 @@ public final class RecoveryText {
         if (event.sourcesOmitted() > 0) {
             notes.add(Counts.of(event.sourcesOmitted(), "source") + " with a smaller loss are not kept.");
         }
+        if (event.kind() == Kind.MOVE && !event.sources().isEmpty()) {
+            notes.add(
+                    "Its time includes the preparation. That of each source, which the RTO judges, begins with the first stop.");
+        }
         Moment contact = event.lastContact();
         if (contact != null) {
             notes.add(

@@ -9,6 +9,7 @@ import io.holdfast.node.api.PlanRun.TaskState;
 import io.holdfast.node.api.RecoveryEvent;
 import io.holdfast.node.api.RecoveryEvent.Fate;
 import io.holdfast.node.api.RecoveryEvent.Result;
+import io.holdfast.node.api.RecoveryText;
 import io.holdfast.node.api.RunMode;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.state.Objectives;
@@ -21,7 +22,6 @@ import io.holdfast.standard.Letters;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.RestoreSpec;
 import java.util.Comparator;
-import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
@@ -55,7 +55,7 @@ public record RunEvidence(StateQueries queries, PlanRun run, Function<UUID, Opti
                 failover().flatMap(SiteChanges::lastContact).orElse(null),
                 tasks(task -> task.kind() == Kind.RESTORE).map(this::source).toList(),
                 0,
-                findings());
+                Stream.concat(downtime().stream(), findings()).toList());
     }
 
     private Stream<Task> tasks(Predicate<Task> filter) {
@@ -74,7 +74,28 @@ public record RunEvidence(StateQueries queries, PlanRun run, Function<UUID, Opti
         };
     }
 
-    private List<String> findings() {
+    /** A move that has turned back has no restore, whose time would tell this. */
+    private Optional<String> downtime() {
+        if (!run.hasTurnedBack()) {
+            return Optional.empty();
+        }
+        String time = RecoveryText.duration(Measure.secondsBetween(
+                firstStopMicros(), Objects.requireNonNull(run.ended()).micros()));
+        return Optional.of(
+                run.failedRestarts().isEmpty()
+                        ? "It has turned back. Production was down for %s.".formatted(time)
+                        : "It has turned back. Production was down for %s, and not all of it has started again."
+                                .formatted(time));
+    }
+
+    /** A move prepares while the clients work. */
+    private long firstStopMicros() {
+        return firstStart(task -> run.mode() == RunMode.MOVE
+                && !task.machine().equals(run.site())
+                && (task.kind().stops() || isLastBackup(task)));
+    }
+
+    private Stream<String> findings() {
         return tasks(task -> task.state() != TaskState.DONE || task.attempt() > 0)
                 .sorted(Comparator.comparing(task -> task.state() != TaskState.FAILED))
                 .map(task -> "%s, %s. %s"
@@ -84,8 +105,7 @@ public record RunEvidence(StateQueries queries, PlanRun run, Function<UUID, Opti
                                         ? "after a retry"
                                         : Letters.lower(task.state().name()),
                                 task.progress().message())
-                        .strip())
-                .toList();
+                        .strip());
     }
 
     /** The failover whose loss this run makes up for. */
@@ -171,11 +191,7 @@ public record RunEvidence(StateQueries queries, PlanRun run, Function<UUID, Opti
             return Optional.empty();
         }
         long start = run.started().micros();
-        // A move prepares while the clients work.
-        long down = firstStart(task -> run.mode() == RunMode.MOVE
-                && !task.machine().equals(run.site())
-                && (task.kind().stops() || isLastBackup(task)));
         return run.secondsUntilEndOf(restore.stage())
-                .map(seconds -> Measure.secondsBetween(down, start + Math.round(seconds * 1e6)));
+                .map(seconds -> Measure.secondsBetween(firstStopMicros(), start + Math.round(seconds * 1e6)));
     }
 }

@@ -7,11 +7,13 @@ import io.holdfast.node.api.PlanRun.Task;
 import io.holdfast.node.api.PlanRun.TaskState;
 import io.holdfast.node.api.RunMode;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.Source;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Starts the old machines again when a move has stopped them, and fails while they still have all of the data. Pure. */
 final class TurnBack {
@@ -35,9 +37,13 @@ final class TurnBack {
     }
 
     private static Set<String> stoppedClients(PlanRun run) {
-        return clientsOf(
-                run,
-                task -> task.kind().stops()
+        return stops(run).map(Task::clientName).collect(Collectors.toSet());
+    }
+
+    /** What has begun to stop the old machines. */
+    private static Stream<Task> stops(PlanRun run) {
+        return run.tasks().stream()
+                .filter(task -> task.kind().stops()
                         && !task.machine().equals(run.site())
                         && task.progress().started() != null);
     }
@@ -69,6 +75,34 @@ final class TurnBack {
                         "start %s again at %s".formatted(run.stages().get(step).name(), old), null));
             }
         }
+        List<String> unstarted = stopped.stream()
+                .filter(client -> lacksStart(run, client))
+                .sorted()
+                .toList();
+        for (String client : unstarted) {
+            Task stop = stops(run)
+                    .filter(task -> task.clientName().equals(client))
+                    .findFirst()
+                    .orElseThrow();
+            var failed = new PlanRun.Progress(
+                    TaskState.FAILED,
+                    now,
+                    now,
+                    null,
+                    "The plan has no start hook for it. Start its application yourself");
+            tasks.add(new Task(stages.size(), Kind.START, stop.client(), client, old, "", 0, false, 0, failed));
+        }
+        if (!unstarted.isEmpty()) {
+            stages.add(new PlanRun.Stage("left stopped at " + old, null));
+        }
         return run.with(stages, tasks);
+    }
+
+    /** Whether a hook has stopped something that no hook starts. A prepare hook starts a database server, but no application. */
+    private static boolean lacksStart(PlanRun run, String client) {
+        Predicate<Task> isOwnHook = task -> task.clientName().equals(client) && !Source.isNamed(task.subject());
+        Predicate<Kind> has = kind -> run.tasksOf(kind).stream().anyMatch(isOwnHook);
+        return !has.test(Kind.START)
+                && stops(run).filter(isOwnHook).anyMatch(stop -> stop.kind() == Kind.STOP || !has.test(Kind.PREPARE));
     }
 }

@@ -1,6 +1,7 @@
 package io.holdfast.node.plans;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PlanApi;
@@ -9,21 +10,31 @@ import io.holdfast.node.api.PlanRun.Kind;
 import io.holdfast.node.api.PlanRun.State;
 import io.holdfast.node.api.PlanRun.Task;
 import io.holdfast.node.api.PlanRun.TaskState;
+import io.holdfast.node.state.MixedVersionGuard;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.ReplicationStatus;
 import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.Epoch;
 import io.holdfast.standard.PlanResource;
 import io.holdfast.standard.PlanStep;
+import io.holdfast.standard.Site;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Plays the runs that the planner makes, with a failure at each task in turn. */
 class MoveAndTestRulesTest {
     private static final Moment NOW = Moment.of(1);
+    private static final UUID PLAN = new UUID(9, 9);
 
     private final TestCluster cluster = TestCluster.create();
 
@@ -31,9 +42,14 @@ class MoveAndTestRulesTest {
     private final List<Task> performed = new ArrayList<>();
 
     private PlanRun plan(boolean test) {
-        PlanStep step = PlanStep.parse("""
-                {"name": "web", "restore": ["crit"], "prepare": "a", "start": "a", "check": "80", "stop": "a", "shutdown": "a"}""");
-        cluster.put(new PlanResource("shop", List.of(step), false, Optional.empty(), true).toResource(new UUID(9, 9)));
+        return plan(test, "prepare", "start", "check", "stop", "shutdown");
+    }
+
+    private PlanRun plan(boolean test, String... hooks) {
+        PlanStep step = PlanStep.parse(Stream.of(hooks)
+                .map(", \"%s\": \"a\""::formatted)
+                .collect(Collectors.joining("", "{\"name\": \"web\", \"restore\": [\"crit\"]", "}")));
+        cluster.put(new PlanResource("shop", List.of(step), false, Optional.empty(), true).toResource(PLAN));
         cluster.apply(
                 new StateCommand.ReplStateChange(new ReplicationStatus(ReplicationStatus.Mode.SYNC, cluster.now(), 1)));
         var request = new PlanApi.PlanStart(
@@ -88,6 +104,39 @@ class MoveAndTestRulesTest {
                 assertThat(run.failedRestarts()).isEmpty();
             }
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "stop, true",
+        "stop prepare check, true",
+        "shutdown, true",
+        "shutdown prepare, false",
+        "stop shutdown start, false"
+    })
+    void aMoveThatTurnsBackNamesWhatNoHookStarts(String hooks, boolean staysStopped) {
+        PlanRun run = play(
+                plan(false, hooks.split(" ", 0)),
+                task -> task.kind() == Kind.SWITCHOVER ? TaskState.FAILED : TaskState.DONE);
+        assertThat(run.state()).isEqualTo(State.FAILED);
+        assertThat(run.failedRestarts()).hasSize(staysStopped ? 1 : 0);
+    }
+
+    @Test
+    void onlyAPlainRecoveryIsStoredWhileANodeRunsAnOlderRelease() {
+        var guard = new MixedVersionGuard(() -> Map.of("d1", "0.4.0"));
+        Consumer<PlanRun> store =
+                run -> guard.requireSupported(new RunStore.Stored(run, StateCommand.MUST_NOT_EXIST).update(run));
+        for (PlanRun run : List.of(plan(true), plan(false))) {
+            assertThatThrownBy(() -> store.accept(run)).hasMessageContaining("it needs 0.5 on every node");
+        }
+        assertThatThrownBy(() -> guard.requireSupported(new StateCommand.PutResource(
+                        cluster.state().resource(PLAN).orElseThrow().resource(), StateCommand.ANY_VERSION)))
+                .hasMessageContaining("'prepare' or 'options'");
+
+        var recovery =
+                new PlanApi.PlanStart(new UUID(7, 8), "critical", false, null, false, null, false, false, null, false);
+        store.accept(RunPlanner.plan(cluster.failover(new Epoch(2, Site.DR)).lookup(), recovery, "ada", NOW));
     }
 
     @Test

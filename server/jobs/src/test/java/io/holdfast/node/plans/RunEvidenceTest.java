@@ -142,6 +142,7 @@ class RunEvidenceTest {
         PlanRun run = RunRules.settle(TurnBack.apply(stuck, Moment.of(cluster.now())), Moment.of(cluster.now()));
         RecoveryEvent event = new RunEvidence(cluster.lookup(), run, _ -> Optional.empty()).event();
         assertThat(RecoveryText.result(event) + ", " + RecoveryText.loss(event)).isEqualTo("failed, none");
+        assertThat(event.findings()).first().isEqualTo("It has turned back. Production was down for 59 s.");
     }
 
     @Test
