@@ -85,12 +85,32 @@ public final class WarmCopies {
 
     /** The newest backup that may be applied: clean, protected, confirmed, and with the whole source. */
     Optional<RecoveryPoint> wanted(String source) {
-        // While WAL is shipped, a newer base backup is awaited as part of it. Applied alone, it
-        // would rebuild the copy.
+        // A base backup that shipped WAL passes through is awaited as part of that. Applied alone, it would rebuild the
+        // copy.
         boolean followsWal = isShipping(source) && SourceRestores.isClean(queries.state(), client);
-        return choose(source, job -> followsWal && job.isProtected() && job.isLogShipping(), Unclean.SKIP)
+        Predicate<JobRecord> follows = followsWal ? precedesShipping(source).or(JobRecord::isLogShipping) : _ -> false;
+        return choose(source, follows.and(JobRecord::isProtected), Unclean.SKIP)
                 .or(() -> choose(source, JobRecord::isProtected, Unclean.SKIP))
                 .filter(point -> !point.isIncomplete());
+    }
+
+    /** Matches the backups with which shipping has begun anew since the last protected WAL, as after a move or a restore. */
+    private Predicate<JobRecord> precedesShipping(String source) {
+        long resumed = Long.MAX_VALUE;
+        long stopped = 0;
+        for (JobRecord job : jobs) {
+            if (ClusterHistory.shipsWalOf(job, source)
+                    && (job.state() == JobState.OPEN || job.state().isComplete())) {
+                if (job.isProtected()) {
+                    stopped = job.endedMicros();
+                    break;
+                }
+                resumed = job.openedMicros();
+            }
+        }
+        long from = stopped;
+        long until = resumed;
+        return job -> job.openedMicros() > from && job.endedMicros() <= until;
     }
 
     private boolean isShipping(String source) {
