@@ -36,6 +36,7 @@ public final class Isolations {
         }
     }
 
+    /** In the background, and never beyond a mount that a copy has left. */
     private static void remove(Path copy) throws IOException {
         new ProcessBuilder("rm", "-rf", "--one-file-system", copy.toString()).start();
     }

@@ -43,7 +43,10 @@ cat /etc/hosts hosts >all-hosts 2>/dev/null || true
 install -m 644 all-hosts root/etc/hosts
 
 if [[ -d /run/systemd/system ]]; then
-    first=(--boot -- systemd.unit=basic.target)
+    # A recovery does not boot the machine, so the copy must not empty /tmp either.
+    printf '[Service]\nExecStart=\nExecStart=systemd-tmpfiles --create --boot --exclude-prefix=/dev\n' >keep.conf
+    first=("--bind-ro=${PWD//:/\\:}/keep.conf:/run/systemd/system/systemd-tmpfiles-setup.service.d/keep.conf")
+    first+=(--boot -- systemd.unit=basic.target)
     for unit in timers.target networking.service {systemd-networkd,NetworkManager}{,-wait-online}.service; do
         first+=("systemd.mask=$unit")
     done

@@ -10,11 +10,13 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PlanApi;
 import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.plans.LateBackupGuard;
+import io.holdfast.node.plans.Plans;
 import io.holdfast.node.plans.RunPlanner;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.ReplicationStatus;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Epoch;
@@ -84,6 +86,14 @@ class LateBackupTest {
     private void returnLate() {
         putIntoService();
         dr.handOver("l1", local).apply(adoption).markProtected(stranded);
+    }
+
+    @Test
+    void theListOfPlansNamesALateBackupThatTheMoveHomeWouldPassOver() {
+        returnLate();
+        dr.apply(new StateCommand.ReplStateChange(new ReplicationStatus(ReplicationStatus.Mode.SYNC, dr.now(), 1)));
+        assertThat(Plans.readiness(dr.lookup(), dr.now()).getFirst().problems())
+                .anyMatch(problem -> problem.contains("would pass over a late backup of crit"));
     }
 
     @Test
