@@ -2,9 +2,13 @@ package io.holdfast.chaos.feature;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.WarmCopyView;
+import io.holdfast.standard.WalSource;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -60,7 +64,7 @@ class PlanMistakesIT {
         network = AppMachine.startNetwork();
         cluster = SmallCluster.atExampleAddresses();
         cluster.sh("chmod 711 .");
-        addClient("db1", 11, "--source pgbase://main");
+        addClient("db1", 11, "--source pgbase://main --ship-wal");
         addClient("web1", 12, "--source /srv/www --source mariadb://crm");
         db = new AppMachine(cluster, "db1-local", "10.97.0.11");
         web = new AppMachine(cluster, "web1-local", "10.97.0.12");
@@ -221,7 +225,16 @@ class PlanMistakesIT {
 
         // Left as they are: PostgreSQL's stock settings, its stock pg_hba.conf, and a MariaDB without the shop's
         // account.
-        assertThat(cluster.says(0, "plan", "test", "shop")).contains("Ready: about");
+        db.sh("runuser -u postgres -- psql -Xq shop -c 'INSERT INTO orders VALUES (1001)'");
+        Instant ordered = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+        webAtDr.sh("mariadb-admin shutdown");
+        assertThat(cluster.says(0, "plan", "test", "shop")).contains("Ready: about", "Only the WAL that the warm copy");
+        assertThat(cluster.holdfast.jobs().stream()
+                        .filter(job -> job.started().toInstant().isAfter(ordered)))
+                .as("the server that only the prepare hook starts is no failure, and WAL is shipped on")
+                .noneMatch(job -> job.state() == JobView.State.FAILED)
+                .anyMatch(job -> job.state() == JobView.State.OPEN && WalSource.LEVEL.equals(job.level()));
+        webAtDr.sh(prepare);
         awaitNoLeftovers(webAtDr);
         assertThat(webAtDr.sh("mariadb -Ne 'SHOW DATABASES; SELECT user FROM mysql.user'"))
                 .doesNotContain("crm", "shop");
@@ -232,6 +245,6 @@ class PlanMistakesIT {
         cluster.loseLocalSiteAndFailOver();
         webAtDr.sh("echo 10.97.0.111 db1 >>/etc/hosts");
         cluster.says(0, "plan", "run", "shop", "--yes");
-        assertThat(health(webAtDr)).isEqualTo("1000\n50");
+        assertThat(health(webAtDr)).isEqualTo("1001\n50");
     }
 }

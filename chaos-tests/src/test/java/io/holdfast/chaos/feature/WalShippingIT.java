@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.drill.process.CliDriver;
 import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.LossLedgerView;
 import io.holdfast.node.api.PreflightView;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 /** Continuous WAL of Debian's PostgreSQL, through the loss of its agent, a restore, new keys, the loss of its site and a return. Needs root. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class WalShippingIT {
+    private static final String SERVER = "pgbase://main";
     private static final String SOURCE = "crit:pgbase://main";
 
     private static SmallCluster cluster;
@@ -288,19 +290,37 @@ class WalShippingIT {
         cluster.processes.kill(List.of("l1", "agent-crit-local"));
         assertThat(cluster.says(0, "client", "show", "crit"))
                 .as("DR has not followed the open job, which is no sign that it had stopped")
-                .contains("Only the leader knows of newer WAL")
                 .doesNotContain("Stopped");
         cluster.await(cluster.holdfast::preflight, p -> p.verdict() == PreflightView.Verdict.ALLOWED);
-        assertThat(cluster.says(0, "failover", "--dry-run")).contains("holdfast client show crit");
+        Instant arrived = cluster.await(
+                        () -> serverIn(cluster.holdfast.preflight().lossLedger()), point -> !point.shipsWal())
+                .asOf()
+                .toInstant();
+        assertThat(arrived).isBetween(shown.minusSeconds(2), lost.plusSeconds(1));
+        assertThat(spared("protectedSeconds").orElseThrow())
+                .isBetween(arrived.minusSeconds(10), arrived.plusSeconds(10));
         cluster.holdfast.failover();
 
         assertThat(restored("latest", "?trusted", promised)).isEqualTo(rows);
+        cluster.await(
+                () -> cluster.says(0, "report", "--period", "1d")
+                        .lines()
+                        .filter(line -> line.contains(SERVER))
+                        .toList(),
+                lines -> !lines.isEmpty() && !lines.getFirst().contains("at most"));
         String last = sql(
                 home.resolve("copy" + restores),
                 "SELECT floor(extract(epoch FROM max(at)) * 1000) FROM t WHERE name = 'f'");
         System.out.printf(
                 "RPO shown: %s; lost: %s%n",
                 Duration.between(shown, lost), Duration.between(Instant.ofEpochMilli(Long.parseLong(last)), lost));
+    }
+
+    private static LossLedgerView.SourcePoint serverIn(LossLedgerView ledger) {
+        return ledger.sources().stream()
+                .filter(point -> point.source().equals(SERVER))
+                .findFirst()
+                .orElseThrow();
     }
 
     private static void bringLocalSiteBack() throws Exception {

@@ -97,6 +97,7 @@ final class ApiWiring {
                 controller,
                 site.switchService,
                 services.survivors,
+                jobs.wal.arrived(),
                 status,
                 services.rehearsals,
                 site.topology,

@@ -82,6 +82,7 @@ final class JobWiring {
                 dialInListener::isConnected,
                 catalogReplicator::unreachableCatalogs,
                 runner::capacityOf);
-        wal = new WalShipping(stateStore, core.rpcClients, runner, progressTracker, core.authority::serves, clock);
+        wal = new WalShipping(
+                stateStore, core.rpcClients, runner, progressTracker, core.authority::serves, config.site(), clock);
     }
 }

@@ -228,6 +228,7 @@ final class ServiceWiring {
                 jobs.progressTracker,
                 jobService::openBackup,
                 jobs.wal::status,
+                jobs.wal::rollOver,
                 pieces::ls,
                 request -> wholeApi.get().changes(request),
                 jobs.methodPush::pushHooks,

@@ -93,9 +93,7 @@ public record ClientView(
         /** Describes the lag and any problem in a sentence. */
         public String words() {
             return lagWords()
-                    + (listing == null && problem == null
-                            ? ". Only the leader knows of newer WAL, which a failover also finds"
-                            : "");
+                    + (listing == null && problem == null ? ". Only the leader knows whether it is still shipped" : "");
         }
 
         private String lagWords() {

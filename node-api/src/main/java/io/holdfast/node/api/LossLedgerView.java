@@ -1,5 +1,6 @@
 package io.holdfast.node.api;
 
+import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -25,13 +26,16 @@ public record LossLedgerView(
     }
 
     /**
-     * The newest backup of a source that was at both sites before the loss.
+     * The newest state of a source that was at both sites before the loss.
      *
      * @param asOf its time; absent if none is known
      * @param shipsWal whether shipped WAL may reach further
      */
     public record SourcePoint(
-            String clientName, String source, @Nullable Moment asOf, boolean shipsWal) {}
+            String clientName, String source, @Nullable Moment asOf, boolean shipsWal) {
+        public static final Comparator<SourcePoint> OLDEST_FIRST = Comparator.comparing(
+                SourcePoint::asOf, Comparator.nullsFirst(Comparator.comparingLong(Moment::micros)));
+    }
 
     /**
      * A job that may have been lost in the failover.

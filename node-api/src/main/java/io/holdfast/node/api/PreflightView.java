@@ -78,6 +78,10 @@ public record PreflightView(
 
     /** Returns a copy with more findings appended to {@link #seen}. */
     public PreflightView alsoSeen(List<String> more) {
+        return with(more, lossLedger);
+    }
+
+    public PreflightView with(List<String> more, LossLedgerView lossLedger) {
         return new PreflightView(
                 node,
                 site,

@@ -124,10 +124,10 @@ final class FailoverPrinter {
                         point.source(),
                         point.asOf() == null
                                 ? "no backup is known; see: holdfast backups"
-                                : point.shipsWal()
-                                        ? "the last WAL that has arrived; see: holdfast client show "
-                                                + point.clientName()
-                                        : CliFormat.time(point.asOf())));
+                                : CliFormat.time(point.asOf())
+                                        + (point.shipsWal()
+                                                ? ", or later WAL; see: holdfast client show " + point.clientName()
+                                                : "")));
         return table.toStringOr("")
                 + (sources.size() > MAX_SOURCES_SHOWN
                         ? "%d more with newer backups; --json lists all\n".formatted(sources.size() - MAX_SOURCES_SHOWN)

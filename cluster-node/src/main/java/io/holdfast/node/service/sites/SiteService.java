@@ -32,6 +32,7 @@ import io.holdfast.node.site.TopologyManager;
 import io.holdfast.node.state.ApiErrors;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.view.ApiViewFactory;
+import io.holdfast.node.wal.ArrivedWal;
 import io.holdfast.replication.state.DivergenceReport;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Mbr;
@@ -53,6 +54,7 @@ public record SiteService(
         SiteStateMachineDriver siteDriver,
         SiteSwitchService switchService,
         SurvivorMonitor survivors,
+        ArrivedWal arrivedWal,
         StatusService status,
         RehearsalRunner rehearsals,
         TopologyManager topology,
@@ -65,7 +67,8 @@ public record SiteService(
     @Override
     public PreflightView failoverPreflight() {
         router.wake();
-        return survivors.preflight(switchService::preflight).alsoSeen(status.unreachableServices());
+        PreflightView view = survivors.preflight(switchService::preflight);
+        return view.with(status.unreachableServices(), arrivedWal.addTo(view.lossLedger()));
     }
 
     @Override

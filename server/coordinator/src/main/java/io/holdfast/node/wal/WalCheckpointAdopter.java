@@ -16,9 +16,13 @@ import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.WalSource;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -27,18 +31,50 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Applies {@link WalCheckpoints} on the leader: finds the last checkpoints of unfinished jobs in a store, and lists them. Blocks. */
 record WalCheckpointAdopter(RaftClusterStateStore stateStore, NodeRpcClients rpcClients) {
+    private static final Logger LOG = LoggerFactory.getLogger(WalCheckpointAdopter.class);
+
+    /** More than a busy job stores between two checkpoints of an idle one. */
+    private static final int RECENT_PIECES_PER_JOB = 20;
 
     /** Adopts an interrupted job's last checkpoint from the active site's store. Idempotent. */
     void adoptInterrupted(StateQueries queries, JobRecord job) throws IOException {
         Endpoint storage = queries.toPhysical(job.output()).endpoint();
-        Search search =
-                new Search(Set.of(job.id()), endedBefore(queries.state(), job.client(), job.openedMicros()), Set.of());
+        Search search = new Search(
+                Set.of(job.id()),
+                endedBefore(queries.state(), job.client(), job.openedMicros()),
+                Set.of(),
+                Integer.MAX_VALUE);
         for (PieceHeader checkpoint : lastCheckpoints(queries.state(), storage, search)) {
             adopt(queries, checkpoint);
         }
+    }
+
+    /** By job, the newest moment that a site's stores can restore. Leaves out the jobs of a store that does not answer. */
+    Map<UUID, Instant> coverageOfOpenJobs(StateQueries queries, Site site) {
+        Map<UUID, Instant> coverage = new HashMap<>();
+        queries.state().openJobs().stream()
+                .filter(JobRecord::isLogShipping)
+                .collect(Collectors.groupingBy(
+                        job -> queries.addressAt(job.output().endpoint(), site),
+                        Collectors.mapping(JobRecord::id, Collectors.toSet())))
+                .forEach((storage, jobs) -> storage.ifPresent(at -> {
+                    Search search = new Search(jobs, Set.of(), Set.of(), RECENT_PIECES_PER_JOB * (jobs.size() + 4));
+                    try {
+                        for (PieceHeader last : lastCheckpoints(queries.state(), at, search)) {
+                            coverage.put(
+                                    last.job(),
+                                    WalSource.coveredUntil(last.record().optional()));
+                        }
+                    } catch (IOException e) {
+                        LOG.debug("The WAL at storage {} is unknown: {}", at, e.getMessage());
+                    }
+                }));
+        return coverage;
     }
 
     /** The last checkpoints that a returned site has of a client's unfinished jobs. It may have shipped WAL long after it was cut off. */
@@ -56,7 +92,10 @@ record WalCheckpointAdopter(RaftClusterStateStore stateStore, NodeRpcClients rpc
                 state,
                 returned.get(),
                 new Search(
-                        unfinished.keySet(), endedBefore(state, client, Collections.min(unfinished.values())), later));
+                        unfinished.keySet(),
+                        endedBefore(state, client, Collections.min(unfinished.values())),
+                        later,
+                        Integer.MAX_VALUE));
     }
 
     /**
@@ -86,7 +125,7 @@ record WalCheckpointAdopter(RaftClusterStateStore stateStore, NodeRpcClients rpc
     }
 
     /** The checkpoints of {@code jobs} were stored after all pieces of {@code earlier}, and before all of {@code later}. */
-    private record Search(Set<UUID> jobs, Set<ChunkId> earlier, Set<ChunkId> later) {}
+    private record Search(Set<UUID> jobs, Set<ChunkId> earlier, Set<ChunkId> later, int maxPieces) {}
 
     /** Returns backups that bound the search. Omits merged or unprotected ones, which may be stored after the checkpoints. */
     private static Set<ChunkId> endedBefore(ClusterState state, UUID client, long micros) {
@@ -107,11 +146,14 @@ record WalCheckpointAdopter(RaftClusterStateStore stateStore, NodeRpcClients rpc
                 PoolMemberClient member = rpcClients.poolMember(store);
                 Set<UUID> wanted = new HashSet<>(search.jobs());
                 List<PieceHeader> found = new ArrayList<>();
+                int seen = 0;
                 for (ChunkId id : member.pieces().stream()
                         .takeWhile(one -> !search.later().contains(one))
                         .toList()
                         .reversed()) {
-                    if (wanted.isEmpty() || search.earlier().contains(id)) {
+                    if (wanted.isEmpty()
+                            || seen++ == search.maxPieces()
+                            || search.earlier().contains(id)) {
                         break;
                     }
                     Optional<PieceHeader> header = member.piece(id)

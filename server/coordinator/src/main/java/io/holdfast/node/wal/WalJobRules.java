@@ -2,6 +2,8 @@ package io.holdfast.node.wal;
 
 import io.holdfast.node.jobs.JobMachine;
 import io.holdfast.node.jobs.NamedSourcePlanner;
+import io.holdfast.node.state.MachinesInService;
+import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.DivergenceReport;
 import io.holdfast.replication.state.JobRecord;
@@ -9,6 +11,7 @@ import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.WalSource;
@@ -80,6 +83,13 @@ record WalJobRules(List<JobRecord> jobs, List<JobRecord> pieces, List<JobRecord>
                 pieces.stream().filter(isOwn).toList(),
                 bases.stream().filter(isOwn).toList(),
                 server);
+    }
+
+    /** Restricts the jobs to the machine that is in service. */
+    WalJobRules inService(ClusterState state, Client client) {
+        return forMachine(
+                MachinesInService.of(state, client.id()).machineAt(WalSource.of(server), Long.MAX_VALUE),
+                client.view());
     }
 
     /** Returns the start times, by id, of the client's backup jobs that a returned site did not complete. */
@@ -192,6 +202,12 @@ record WalJobRules(List<JobRecord> jobs, List<JobRecord> pieces, List<JobRecord>
         }
         return now.toEpochMilli() - last.endedMicros() / 1000
                 >= delayAfter(last).toMillis();
+    }
+
+    /** Whether so few jobs have begun in the last hour that another brings no {@link #THROTTLE_DELAY} near. */
+    boolean mayRollOver(Instant now) {
+        long hourBefore = Micros.of(now.minus(Duration.ofHours(1)));
+        return jobs.stream().takeWhile(job -> job.openedMicros() > hourBefore).count() < MAX_JOBS_PER_HOUR / 2;
     }
 
     /** Whether a base backup ended too late to help a job: after its start if it has failed, else after its end. */

@@ -72,11 +72,15 @@ public final class WalShipping {
     private final JobProgressTracker progressTracker;
     private final InstantSource clock;
     private final WalCheckpointAdopter adopter;
+    private final ArrivedWal arrived;
     private final OtherMachineProbe otherMachines;
     private final Map<UUID, WalProgress> progressByJob = new ConcurrentHashMap<>();
 
     /** Interrupted jobs whose last checkpoint, if any, has been adopted. */
     private final Set<UUID> adoptedJobs = ConcurrentHashMap.newKeySet();
+
+    /** Jobs that were ended only to list their WAL, so that the next need not wait. */
+    private final Set<UUID> rolledOver = ConcurrentHashMap.newKeySet();
 
     /** The dedup domain that each job stores in. */
     private final Map<UUID, UUID> domainsByJob = new ConcurrentHashMap<>();
@@ -95,6 +99,7 @@ public final class WalShipping {
             JobRunner jobRunner,
             JobProgressTracker progressTracker,
             BooleanSupplier isLeader,
+            Site site,
             InstantSource clock) {
         this.isLeader = isLeader;
         this.stateStore = stateStore;
@@ -104,6 +109,27 @@ public final class WalShipping {
         this.clock = clock;
         this.otherMachines = new OtherMachineProbe(rpcClients);
         this.adopter = new WalCheckpointAdopter(stateStore, rpcClients);
+        this.arrived = new ArrivedWal(stateStore::queries, adopter, site);
+    }
+
+    public ArrivedWal arrived() {
+        return arrived;
+    }
+
+    /** Ends a job, so that its WAL becomes a backup, and lets the next begin at once. Returns false if the job goes on. */
+    public boolean rollOver(JobRecord job) {
+        if (!WalJobRules.of(stateStore.state(), job.client(), WalJobRules.sourceOf(job))
+                .mayRollOver(clock.instant())) {
+            return false;
+        }
+        rolledOver.add(job.id());
+        try {
+            jobRunner.cancel(job);
+            return true;
+        } catch (IOException | ApiException e) {
+            rolledOver.remove(job.id());
+            return false;
+        }
     }
 
     /**
@@ -144,6 +170,7 @@ public final class WalShipping {
         progressByJob.keySet().retainAll(newest);
         domainsByJob.keySet().retainAll(newest);
         adoptedJobs.retainAll(newest);
+        rolledOver.retainAll(newest);
     }
 
     private interface Step {
@@ -322,7 +349,8 @@ public final class WalShipping {
         if (needsBase && !isOther && allowsAutomaticBase(queries, client, rules) && rules.isBaseDue(clock.instant())) {
             LOG.info("Client {} gets a base backup, since {} cannot be continued", client.name(), source);
             startBackup.accept(new Requests.Backup(client.name(), WalSource.baseOf(source), "full", null));
-        } else if (!(needsBase && rules.isBaseRunning()) && rules.isDue(state.epoch(), clock.instant())) {
+        } else if (!(needsBase && rules.isBaseRunning())
+                && (rules.isDue(state.epoch(), clock.instant()) || hasRolledOver(rules))) {
             Job job = plan(queries, client, source);
             JobPlanner.requireRunnable(queries, client, job);
             if (isOther) {
@@ -331,6 +359,13 @@ public final class WalShipping {
             stateStore.submit(new StateCommand.JobOpened(job, "backup", client.id(), WalSource.LEVEL), job.id());
             jobRunner.follow(job.id());
         }
+    }
+
+    private boolean hasRolledOver(WalJobRules rules) {
+        return rules.jobs().stream()
+                .limit(1)
+                .anyMatch(job -> rolledOver.contains(job.id())
+                        && (job.state() == JobState.COMPLETE || job.state() == JobState.CANCELLED));
     }
 
     /** Adds the WAL shipping status to a client's view. */
@@ -350,15 +385,16 @@ public final class WalShipping {
 
     private ClientView.Wal view(StateQueries queries, Client client, String source) {
         WalJobRules all = WalJobRules.of(queries.state(), client.id(), source);
-        WalJobRules serving = all.forMachine(machineInService(queries.state(), client.id(), source), client.view());
+        WalJobRules serving = all.inService(queries.state(), client);
         WalJobRules rules = serving.openJob().isPresent()
                 ? serving
                 : all.forMachine(addressedMachine(queries, client), client.view());
         Optional<WalProgress> live = rules.openJob().map(job -> progressByJob.get(job.id()));
-        Double stored = lagSeconds(live, WalProgress::storedUntil, all.coveredUntil(false));
         // Only the leader follows an open job. Elsewhere, the failure of the job before would pass for the present
         // state.
         boolean isUnobserved = !isLeader.getAsBoolean() && rules.openJob().isPresent();
+        Optional<Instant> here = rules.openJob().filter(_ -> isUnobserved).flatMap(arrived::of);
+        Double stored = lagSeconds(live, WalProgress::storedUntil, here.or(() -> all.coveredUntil(false)));
         Optional<String> problem = queries.noBackupReason(client, queries.activeSite())
                 .or(() -> live.isEmpty() && !isUnobserved ? blockingReason(queries, client, rules) : Optional.empty())
                 .or(() -> Optional.of("no job has stored any for minutes")
@@ -366,7 +402,10 @@ public final class WalShipping {
         return new ClientView.Wal(
                 WalSource.baseOf(source),
                 stored,
-                lagSeconds(live, WalProgress::protectedUntil, all.coveredUntil(true)),
+                lagSeconds(
+                        live,
+                        WalProgress::protectedUntil,
+                        here.filter(_ -> arrived.site() != queries.activeSite()).or(() -> all.coveredUntil(true))),
                 problem.orElse(null),
                 isLeader.getAsBoolean() ? isAdoptionPending(queries.state(), client, all) : null);
     }

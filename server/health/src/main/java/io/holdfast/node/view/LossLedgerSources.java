@@ -4,13 +4,18 @@ import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.LossLedgerView.SourcePoint;
 import io.holdfast.node.api.Moment;
+import io.holdfast.node.jobs.ClusterHistory;
 import io.holdfast.node.state.BackupFactsReader;
 import io.holdfast.node.state.FoundGuests;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.WalSource;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** Says, for the loss ledger, which moment of each source has survived its site. Pure. */
 public final class LossLedgerSources {
@@ -24,25 +29,50 @@ public final class LossLedgerSources {
                                 state, client, client.view().allSources())
                         .stream()
                         .map(source -> point(state, client, source, lossMicros)))
-                .sorted(Comparator.comparingLong(
-                        point -> point.asOf() == null ? 0 : point.asOf().micros()))
+                .sorted(SourcePoint.OLDEST_FIRST)
                 .toList();
     }
 
     private static SourcePoint point(ClusterState state, StateQueries.Client client, String source, long lossMicros) {
+        List<JobRecord> jobs = state.jobsOf(client.id()).stream()
+                .filter(job -> job.openedMicros() <= lossMicros && !job.isExpired())
+                .toList();
+        Predicate<JobRecord> wasSafe = job -> job.isProtected() && job.protectedMicros() <= lossMicros;
+        Stream<Long> times = backups(state, jobs, wasSafe.and(JobRecord::isLiveBackup), source)
+                .map(BackupFacts::timeMicros);
+        boolean mayReachFurther = client.view().shipWal() && WalSource.isBase(source);
+        if (mayReachFurther) {
+            // The last checkpoint that had arrived is listed after the failover. A returned site adds later ones.
+            boolean hasReturned =
+                    state.divergenceReports().stream().anyMatch(report -> report.timeMicros() > lossMicros);
+            Predicate<JobRecord> isAdopted = job -> job.recovered()
+                    && !hasReturned
+                    && job.epoch().site() != state.epoch().site();
+            List<JobRecord> shippers = jobs.stream()
+                    .filter(job -> ClusterHistory.shipsWalOf(job, source))
+                    .toList();
+            times = Stream.concat(
+                    times,
+                    backups(state, shippers, wasSafe.or(isAdopted), WalSource.of(source))
+                            .map(wal -> Micros.of(WalSource.coveredUntil(wal.fields()))));
+            mayReachFurther = shippers.stream()
+                    .filter(isAdopted)
+                    .noneMatch(last -> shippers.stream().allMatch(job -> job.openedMicros() <= last.openedMicros()));
+        }
+        return new SourcePoint(
+                client.name(),
+                source,
+                times.max(Comparator.naturalOrder()).map(Moment::of).orElse(null),
+                mayReachFurther);
+    }
+
+    private static Stream<BackupFacts> backups(
+            ClusterState state, List<JobRecord> jobs, Predicate<JobRecord> filter, String source) {
         BackupQuery query = BackupQuery.UNDATED.containing(source).clean();
-        Moment asOf = state.jobsOf(client.id()).stream()
-                .filter(job -> job.isLiveBackup()
-                        && !job.isExpired()
-                        && job.isProtected()
-                        && job.protectedMicros() <= lossMicros)
+        return jobs.stream()
+                .filter(filter)
                 .flatMap(job -> job.row().stream())
                 .map(row -> BackupFactsReader.of(state, row))
-                .filter(backup -> query.allows(backup) && !backup.lacks().contains(source))
-                .map(BackupFacts::timeMicros)
-                .max(Comparator.naturalOrder())
-                .map(Moment::of)
-                .orElse(null);
-        return new SourcePoint(client.name(), source, asOf, client.view().shipWal() && WalSource.isBase(source));
+                .filter(backup -> query.allows(backup) && !backup.lacks().contains(source));
     }
 }

@@ -24,7 +24,8 @@ final class EventRows {
     static HistoryEvent of(RecoveryEvent event) {
         long known = (event.seconds() == null ? 0 : 1)
                 + event.sources().size()
-                + event.sources().stream().filter(one -> one.asOf() != null).count();
+                + event.sources().stream().filter(one -> one.asOf() != null).count()
+                + event.losses().stream().filter(loss -> !loss.atMost()).count();
         return row(
                 event.id(),
                 BackupHistoryStore.epochDay(event.started().micros()),

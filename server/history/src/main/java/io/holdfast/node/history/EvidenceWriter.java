@@ -4,6 +4,7 @@ import io.holdfast.catalog.BackupHistoryStore;
 import io.holdfast.catalog.proto.v1.HistoryEvent;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ClientView;
+import io.holdfast.node.api.Measure;
 import io.holdfast.node.api.RecoveryEvent;
 import io.holdfast.node.api.RpoDay;
 import io.holdfast.node.plans.RunStore;
@@ -34,6 +35,7 @@ import org.slf4j.LoggerFactory;
 public final class EvidenceWriter {
     private static final Logger LOG = LoggerFactory.getLogger(EvidenceWriter.class);
     private static final long RPO_INTERVAL_MICROS = Micros.of(Duration.ofMinutes(15));
+    private static final long MAX_WAIT_FOR_WAL_MICROS = Micros.of(Duration.ofMinutes(2));
 
     private final Function<Client, List<ClientView.Wal>> walStatus;
     private final Consumer<StateCommand> submit;
@@ -82,7 +84,7 @@ public final class EvidenceWriter {
             for (RecoveryEvent event : new RecoveryEvents(queries, nowMicros, EvidenceReader.backupsIn(databases))
                     .find(id -> !recorded.contains(id))
                     .toList()) {
-                if (write.test(EventRows.of(event))) {
+                if (write.test(EventRows.of(event)) && !awaitsWal(event, nowMicros)) {
                     recorded.add(event.id());
                 }
             }
@@ -102,6 +104,13 @@ public final class EvidenceWriter {
         } catch (RemoteException | ApiException e) {
             LOG.info("The history of tests and recoveries continues in the next round: {}", e.getMessage());
         }
+    }
+
+    /** The WAL that had arrived before a failover is listed soon after it, and makes its loss exact. */
+    private static boolean awaitsWal(RecoveryEvent event, long nowMicros) {
+        return event.kind() == RecoveryEvent.Kind.FAILOVER
+                && nowMicros - event.started().micros() < MAX_WAIT_FOR_WAL_MICROS
+                && event.losses().stream().anyMatch(Measure::atMost);
     }
 
     /** Builds on the stored row, because the cluster state may have dropped the morning's jobs. */

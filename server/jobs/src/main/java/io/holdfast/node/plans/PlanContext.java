@@ -26,6 +26,7 @@ import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -33,6 +34,7 @@ import org.slf4j.LoggerFactory;
  * The parts of the leader through which plans and warm stand-ins act.
  *
  * @param openBackup opens a backup with its lock, subject to the ack policy
+ * @param rollOverWal ends a job that ships WAL, whose successor begins at once; false if it goes on
  * @param ls asks an agent for the names in a backup
  * @param switchover blocks until the switchover has ended
  */
@@ -43,6 +45,7 @@ public record PlanContext(
         JobProgressTracker progressTracker,
         BiConsumer<Client, Job> openBackup,
         Function<Client, List<ClientView.Wal>> walStatus,
+        Predicate<JobRecord> rollOverWal,
         Function<Requests.Listing, List<EntryView>> ls,
         Function<BrowseApi.Comparison, BrowseApi.ChangeList> compare,
         BiConsumer<Client, Endpoint> pushHooks,

@@ -43,7 +43,7 @@ record TaskLookup(PlanContext context, PlanRun run, Task task) {
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(1);
 
     /** Less than a command waits for the start of a run. */
-    private static final Duration MAX_WAIT_FOR_WAL = Duration.ofSeconds(20);
+    static final Duration MAX_WAIT_FOR_WAL = Duration.ofSeconds(20);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 

@@ -279,21 +279,22 @@ final class TaskWorker {
             return awaitRestore(client);
         }
         String source = task.subject();
-        if (task.kind() == Kind.PREVIEW
-                && run.mode() == RunMode.MOVE
-                && lookup.resolve(client).point().isEmpty()) {
+        boolean isPreview = task.kind() == Kind.PREVIEW;
+        if (isPreview && run.mode() == RunMode.TEST) {
+            listWal(client);
+        }
+        // The preview of a rewind must not end the job that ships WAL.
+        Optional<RecoveryPoint> known = isPreview ? lookup.resolve(client).point() : Optional.empty();
+        if (isPreview && run.mode() == RunMode.MOVE && known.isEmpty()) {
             return TaskResult.done("Not previewed: it has no backup yet");
         }
-        TaskResult result = switch (RestoreRules.decide(
+        return switch (RestoreRules.decide(
                 run.mode(),
                 source,
                 standing(client),
                 () -> BackupFacts.of(lookup.require(client).backup()).isOf(machine),
                 () -> lookup.replacesLiveMachine(client))) {
             case RESTORE -> {
-                // A preview must not end the job that ships WAL.
-                Optional<RecoveryPoint> known =
-                        task.kind() == Kind.PREVIEW ? lookup.resolve(client).point() : Optional.empty();
                 open(client, known.orElseGet(() -> lookup.require(client)), Purpose.of(run, task));
                 yield awaitRestore(client);
             }
@@ -303,14 +304,35 @@ final class TaskWorker {
             }
             case UNTESTABLE -> TaskResult.failed("Not tested: this machine is in service");
             case KEEP_OWN_FILES -> TaskResult.done("Not restored: this machine keeps its own");
-            case FOREIGN_FILES -> RestoreRules.refusalOfMachineFiles(client.name(), source);
+            case FOREIGN_FILES -> {
+                TaskResult refusal = RestoreRules.refusalOfMachineFiles(client.name(), source);
+                // The restore itself repeats a warning.
+                yield isPreview && refusal.state() == TaskState.WARNING ? TaskResult.done("") : refusal;
+            }
             case OTHER_MACHINE_RUNS ->
                 TaskResult.failed(
                         "Its machine at %s is in service and still answers, so it may have newer data. Skip this to leave it there, or shut that machine off and retry. To move it without loss: holdfast plan run %s --to %s"
                                 .formatted(machine.peer().word(), run.request().plan(), machine.word()));
         };
-        // The restore itself repeats a warning.
-        return task.kind() == Kind.PREVIEW && result.state() == TaskState.WARNING ? TaskResult.done("") : result;
+    }
+
+    /** Makes a protected backup of the WAL that a recovery would find. Without it, the test only has older data. */
+    private void listWal(Client client) throws InterruptedException {
+        long deadline = context.nowMicros() + Micros.of(TaskLookup.MAX_WAIT_FOR_WAL);
+        for (JobRecord shipper : context.stateStore().state().jobsOf(client.id())) {
+            if (shipper.state() == JobState.OPEN
+                    && ClusterHistory.shipsWalOf(shipper, task.subject())
+                    && context.rollOverWal().test(shipper)) {
+                while (context.nowMicros() < deadline
+                        && context.stateStore()
+                                .state()
+                                .job(shipper.id())
+                                .filter(job -> job.state() == JobState.OPEN || job.isUnprotectedPiece())
+                                .isPresent()) {
+                    sleep(POLL_INTERVAL);
+                }
+            }
+        }
     }
 
     private TaskResult awaitRestore(Client client) throws InterruptedException {

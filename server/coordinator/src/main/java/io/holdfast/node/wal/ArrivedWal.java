@@ -1,0 +1,69 @@
+package io.holdfast.node.wal;
+
+import com.google.common.base.Suppliers;
+import io.holdfast.node.api.LossLedgerView;
+import io.holdfast.node.api.LossLedgerView.SourcePoint;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.Site;
+import io.holdfast.standard.WalSource;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+
+/** How far the running WAL jobs have reached this site's store. Only the leader hears their agents, and it may be lost. Thread-safe. */
+public final class ArrivedWal {
+    /** A failover must not wait longer for what is only shown. */
+    private static final Duration TIMEOUT = Duration.ofSeconds(1);
+
+    private final Supplier<StateQueries> queries;
+    private final Site site;
+    private final Supplier<Map<UUID, Instant>> byJob;
+
+    ArrivedWal(Supplier<StateQueries> queries, WalCheckpointAdopter adopter, Site site) {
+        this.queries = queries;
+        this.site = site;
+        this.byJob = Suppliers.memoizeWithExpiration(
+                () -> CompletableFuture.supplyAsync(
+                                () -> adopter.coverageOfOpenJobs(queries.get(), site), Thread::startVirtualThread)
+                        .completeOnTimeout(Map.of(), TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                        .join(),
+                TIMEOUT);
+    }
+
+    Site site() {
+        return site;
+    }
+
+    /** The newest moment that this site can restore of an open job; empty if unknown. */
+    Optional<Instant> of(JobRecord job) {
+        return Optional.ofNullable(byJob.get().get(job.id()));
+    }
+
+    /** Completes the ledger of a failover to this site. */
+    public LossLedgerView addTo(LossLedgerView ledger) {
+        List<SourcePoint> sources = Objects.requireNonNullElse(ledger.sources(), List.<SourcePoint>of()).stream()
+                .map(point -> point.shipsWal() ? addTo(point) : point)
+                .sorted(SourcePoint.OLDEST_FIRST)
+                .toList();
+        return new LossLedgerView(ledger.epoch(), ledger.unknownSince(), ledger.complete(), ledger.entries(), sources);
+    }
+
+    private SourcePoint addTo(SourcePoint point) {
+        StateQueries now = queries.get();
+        return WalJobRules.of(now.state(), now.client(point.clientName()).id(), WalSource.of(point.source()))
+                .inService(now.state(), now.client(point.clientName()))
+                .openJob()
+                .flatMap(this::of)
+                .map(until -> new SourcePoint(point.clientName(), point.source(), Moment.at(until), false))
+                .orElse(point);
+    }
+}
