@@ -228,11 +228,12 @@ class PlanMistakesIT {
         db.sh("runuser -u postgres -- psql -Xq shop -c 'INSERT INTO orders VALUES (1001)'");
         Instant ordered = Instant.now().truncatedTo(ChronoUnit.SECONDS);
         webAtDr.sh("mariadb-admin shutdown");
-        assertThat(cluster.says(0, "plan", "test", "shop")).contains("Ready: about", "Only the WAL that the warm copy");
+        assertThat(cluster.says(0, "plan", "test", "shop")).contains("Ready: about");
         assertThat(cluster.holdfast.jobs().stream()
                         .filter(job -> job.started().toInstant().isAfter(ordered)))
                 .as("the server that only the prepare hook starts is no failure, and WAL is shipped on")
                 .noneMatch(job -> job.state() == JobView.State.FAILED)
+                .anyMatch(job -> job.message().matches("(?s).*In isolation.*its stored WAL.*Only the WAL that.*"))
                 .anyMatch(job -> job.state() == JobView.State.OPEN && WalSource.LEVEL.equals(job.level()));
         webAtDr.sh(prepare);
         awaitNoLeftovers(webAtDr);

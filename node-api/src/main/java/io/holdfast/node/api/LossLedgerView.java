@@ -3,6 +3,7 @@ package io.holdfast.node.api;
 import java.util.Comparator;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,6 +24,20 @@ public record LossLedgerView(
         @Nullable List<SourcePoint> sources) {
     public LossLedgerView {
         entries = List.copyOf(entries);
+    }
+
+    public LossLedgerView withSources(UnaryOperator<SourcePoint> change) {
+        return new LossLedgerView(
+                epoch,
+                unknownSince,
+                complete,
+                entries,
+                sources == null
+                        ? null
+                        : sources.stream()
+                                .map(change)
+                                .sorted(SourcePoint.OLDEST_FIRST)
+                                .toList());
     }
 
     /**

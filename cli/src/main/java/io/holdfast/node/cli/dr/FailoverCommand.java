@@ -165,7 +165,7 @@ public final class FailoverCommand extends ApiCommand {
         FailoverView view = new FailoverProgressPrinter(operation, output)
                 .runWithProgress(node.api(), () -> node.api().failover(request), FailoverView::steps);
         if (plan != null) {
-            output.note(FailoverPrinter.format(view));
+            output.note(FailoverPrinter.format(view, preflight.lossLedger()));
             var start = new PlanApi.PlanStart(
                     JobCommandSupport.newId(),
                     plan,
@@ -181,7 +181,7 @@ public final class FailoverCommand extends ApiCommand {
             output.result(new FailoverAndRun(view, run), PlanRunPrinter.report(cluster, run));
             return PlanRunPrinter.exitCode(run);
         }
-        output.result(view, FailoverPrinter.format(view));
+        output.result(view, FailoverPrinter.format(view, preflight.lossLedger()));
         if (config != null) {
             output.note("For all other commands: holdfast operator recover NAME --config " + config);
         }

@@ -4,6 +4,7 @@ import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.FailoverView;
 import io.holdfast.node.api.IdentifierView;
 import io.holdfast.node.api.LossLedgerView;
+import io.holdfast.node.api.LossLedgerView.SourcePoint;
 import io.holdfast.node.api.PreflightView;
 import io.holdfast.node.api.ReconcileView;
 import io.holdfast.node.api.StepView;
@@ -44,7 +45,8 @@ final class FailoverPrinter {
         return text.toString();
     }
 
-    static String format(FailoverView view) {
+    /** @param before the pre-flight's ledger, which has the WAL that is not listed yet */
+    static String format(FailoverView view, LossLedgerView before) {
         StringBuilder text = new StringBuilder();
         text.append("Failover done");
         text.append(Verbose.ifOn(", epoch " + view.previousEpoch() + " -> " + view.epoch()));
@@ -54,8 +56,19 @@ final class FailoverPrinter {
         appendIdentifiers(text, view.rewritten());
         text.append("  resumes: ").append(joinNames(view.goOn())).append('\n');
         appendSuspended(text, view.suspended());
-        text.append(formatLosses(view.lossLedger()));
+        text.append(formatLosses(view.lossLedger().withSources(point -> atLeast(point, before))));
         return text.toString();
+    }
+
+    private static SourcePoint atLeast(SourcePoint point, LossLedgerView before) {
+        return Objects.requireNonNullElse(before.sources(), List.<SourcePoint>of()).stream()
+                .filter(other -> point.shipsWal()
+                        && other.clientName().equals(point.clientName())
+                        && other.source().equals(point.source()))
+                .filter(other -> SourcePoint.OLDEST_FIRST.compare(other, point) > 0)
+                .map(other -> new SourcePoint(point.clientName(), point.source(), other.asOf(), true))
+                .findFirst()
+                .orElse(point);
     }
 
     static String format(SwitchoverView view) {
@@ -115,7 +128,7 @@ final class FailoverPrinter {
                 .toString();
     }
 
-    private static String formatSources(List<LossLedgerView.SourcePoint> sources) {
+    private static String formatSources(List<SourcePoint> sources) {
         CliFormat.Table table = new CliFormat.Table("CLIENT", "SOURCE", "CHANGES ARE LOST SINCE");
         sources.stream()
                 .limit(MAX_SOURCES_SHOWN)

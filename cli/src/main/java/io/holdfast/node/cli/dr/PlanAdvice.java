@@ -58,7 +58,7 @@ final class PlanAdvice {
                     lines.add(
                             run.failedRestarts().isEmpty()
                                     ? "Nothing was moved. The old machines stay in service, and their start hooks have run again. Remove the cause, and repeat the move."
-                                    : "Nothing was moved, and the old machines COULD NOT BE STARTED again. Remove the cause, then: holdfast plan run "
+                                    : "Nothing was moved, and production is STILL STOPPED where a start has failed above. Start it or remove the cause, then: holdfast plan run "
                                             + run.request().plan());
                 }
             }
@@ -111,7 +111,8 @@ final class PlanAdvice {
         Set<String> others =
                 run.tasks().stream().filter(wanted).map(Task::clientName).collect(Collectors.toSet());
         List<String> names = run.tasks().stream()
-                .filter(task -> task.kind() == Kind.RESTORE && task.progress().job() != null)
+                .filter(task ->
+                        task.kind() == Kind.RESTORE && (task.progress().job() != null || run.mode() != RunMode.MOVE))
                 .map(Task::clientName)
                 .filter(name -> !others.contains(name))
                 .distinct()

@@ -162,8 +162,12 @@ public final class PlanCommand {
                 confirmation.require(
                         cluster,
                         to == null
-                                ? "The sources of plan %s are replaced by their backups at the active site, and files that those lack are removed."
-                                        .formatted(plan)
+                                ? "The sources of plan %s are replaced by their backups at the active site, and files that those lack are removed.%s"
+                                        .formatted(
+                                                plan,
+                                                at == null && !lastClean
+                                                        ? " A machine that is in service already keeps its data."
+                                                        : "")
                                 : "The clients of plan %s move to %s, where their data is replaced. Stop any application now that has no stop hook: what it writes after the last backup stays behind."
                                         .formatted(plan, to),
                         output);

@@ -10,9 +10,7 @@ import io.holdfast.standard.Site;
 import io.holdfast.standard.WalSource;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -50,11 +48,7 @@ public final class ArrivedWal {
 
     /** Completes the ledger of a failover to this site. */
     public LossLedgerView addTo(LossLedgerView ledger) {
-        List<SourcePoint> sources = Objects.requireNonNullElse(ledger.sources(), List.<SourcePoint>of()).stream()
-                .map(point -> point.shipsWal() ? addTo(point) : point)
-                .sorted(SourcePoint.OLDEST_FIRST)
-                .toList();
-        return new LossLedgerView(ledger.epoch(), ledger.unknownSince(), ledger.complete(), ledger.entries(), sources);
+        return ledger.withSources(point -> point.shipsWal() ? addTo(point) : point);
     }
 
     private SourcePoint addTo(SourcePoint point) {

@@ -15,6 +15,7 @@ import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.JobProgressTracker;
 import io.holdfast.node.jobs.JobRunner;
 import io.holdfast.node.jobs.OtherMachineProbe;
+import io.holdfast.node.plans.RunStore;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.RaftClusterStateStore;
@@ -335,7 +336,8 @@ public final class WalShipping {
             adoptedJobs.add(cut.get().id());
             return;
         }
-        if (queries.noBackupReason(client, state.epoch().site()).isPresent()) {
+        if (queries.noBackupReason(client, state.epoch().site()).isPresent()
+                || RunStore.keepsDown(state, client.id(), machine, rules.server())) {
             return;
         }
         boolean isOther = machine != addressedMachine(queries, client);

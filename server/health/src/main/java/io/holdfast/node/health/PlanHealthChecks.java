@@ -33,17 +33,15 @@ public final class PlanHealthChecks {
                 facts.add(Fact.stated(
                         "plan-stopped",
                         "plan " + plan,
-                        "The run of plan %s has stopped. %s".formatted(plan, firstFailure(run)),
+                        "The run of plan %s has stopped. %s".formatted(plan, firstFailure(run.tasks())),
                         "holdfast plan runs " + run.id()));
             } else if (run.changesClients()) {
                 if (ran.add(plan) && !run.failedRestarts().isEmpty()) {
                     facts.add(Fact.stated(
                             "plan-stopped",
                             "plan " + plan,
-                            "The move of plan %s has failed, and could not start its old machines again. Failed: %s"
-                                    .formatted(
-                                            plan,
-                                            run.failedRestarts().getFirst().title()),
+                            "The move of plan %s has failed, and has not started its old machines again. %s"
+                                    .formatted(plan, firstFailure(run.failedRestarts())),
                             "holdfast plan run " + plan));
                 }
             } else if (run.mode() == RunMode.TEST
@@ -78,8 +76,8 @@ public final class PlanHealthChecks {
     private static Optional<Fact> testFact(PlanRun test) {
         String plan = test.request().plan();
         if (test.state() == PlanRun.State.FAILED) {
-            return Optional.of(
-                    failedTest(test, "The last test of plan %s has failed. %s".formatted(plan, firstFailure(test))));
+            return Optional.of(failedTest(
+                    test, "The last test of plan %s has failed. %s".formatted(plan, firstFailure(test.tasks()))));
         }
         Optional<Fact> untested = test.tasksOf(PlanRun.Kind.ISOLATE).stream()
                 .filter(task -> task.state() == PlanRun.TaskState.SKIPPED)
@@ -98,8 +96,8 @@ public final class PlanHealthChecks {
                 .findFirst());
     }
 
-    private static String firstFailure(PlanRun run) {
-        return run.tasks().stream()
+    private static String firstFailure(List<PlanRun.Task> tasks) {
+        return tasks.stream()
                 .filter(task -> task.state() == PlanRun.TaskState.FAILED)
                 .map(task -> "Failed: " + task.title() + ": " + task.progress().message())
                 .findFirst()

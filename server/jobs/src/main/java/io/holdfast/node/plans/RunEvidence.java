@@ -84,7 +84,7 @@ public record RunEvidence(StateQueries queries, PlanRun run, Function<UUID, Opti
         return Optional.of(
                 run.failedRestarts().isEmpty()
                         ? "It has turned back. Production was down for %s.".formatted(time)
-                        : "It has turned back. Production was down for %s, and not all of it has started again."
+                        : "It has turned back after %s of downtime, and has left production stopped for an unknown time."
                                 .formatted(time));
     }
 

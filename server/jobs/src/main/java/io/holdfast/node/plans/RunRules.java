@@ -10,11 +10,13 @@ import io.holdfast.node.api.PlanRun.Task;
 import io.holdfast.node.api.PlanRun.TaskState;
 import io.holdfast.node.api.RunMode;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Site;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
@@ -57,6 +59,23 @@ public final class RunRules {
                 })
                 .boxed()
                 .toList();
+    }
+
+    static boolean keepsDown(PlanRun run, UUID client, Site machine, String server) {
+        boolean isDown = false;
+        for (Task task : run.tasks()) {
+            if (client.equals(task.client())
+                    && task.machine().equals(machine.word())
+                    && task.state() != TaskState.WAITING) {
+                isDown = switch (task.kind()) {
+                    case SHUTDOWN -> true;
+                    case RESTORE -> isDown || task.subject().equals(server);
+                    case START -> isDown && isActive(task);
+                    default -> isDown;
+                };
+            }
+        }
+        return isDown;
     }
 
     static boolean isActive(Task task) {

@@ -16,6 +16,7 @@ import io.holdfast.replication.state.DerivedValueCache;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.Site;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Comparator;
@@ -115,6 +116,14 @@ public final class RunStore {
                 .filter(run -> filter.test(run) && !run.state().hasEnded())
                 .flatMap(run -> run.clients().stream())
                 .collect(Collectors.toSet());
+    }
+
+    /** Whether a run has shut down or restores a server on a machine, and has yet to start it. */
+    public static boolean keepsDown(ClusterState state, UUID client, Site machine, String server) {
+        return all(state).stream()
+                .map(Stored::run)
+                .filter(run -> run.state() == PlanRun.State.RUNNING && run.changesClients())
+                .anyMatch(run -> RunRules.keepsDown(run, client, machine, server));
     }
 
     static StateCommand putScreen(PlanRun run, int task, byte[] png) {

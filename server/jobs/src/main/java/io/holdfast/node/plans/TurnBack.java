@@ -64,17 +64,6 @@ final class TurnBack {
         var done = new PlanRun.Progress(TaskState.DONE, now, now, null, "");
         tasks.add(new Task(stages.size(), Kind.TURN_BACK, null, "", old, "to " + old, 0, false, 0, done));
         stages.add(new PlanRun.Stage("turn back", null));
-        for (int step = 0; step < run.stages().size(); step++) {
-            for (Task task : run.tasksOf(step)) {
-                if (task.state() == TaskState.WAITING && task.kind().starts() && stopped.contains(task.clientName())) {
-                    tasks.add(task.movedTo(stages.size(), old));
-                }
-            }
-            if (tasks.getLast().stage() == stages.size()) {
-                stages.add(new PlanRun.Stage(
-                        "start %s again at %s".formatted(run.stages().get(step).name(), old), null));
-            }
-        }
         List<String> unstarted = stopped.stream()
                 .filter(client -> lacksStart(run, client))
                 .sorted()
@@ -94,6 +83,17 @@ final class TurnBack {
         }
         if (!unstarted.isEmpty()) {
             stages.add(new PlanRun.Stage("left stopped at " + old, null));
+        }
+        for (int step = 0; step < run.stages().size(); step++) {
+            for (Task task : run.tasksOf(step)) {
+                if (task.state() == TaskState.WAITING && task.kind().starts() && stopped.contains(task.clientName())) {
+                    tasks.add(task.movedTo(stages.size(), old));
+                }
+            }
+            if (tasks.getLast().stage() == stages.size()) {
+                stages.add(new PlanRun.Stage(
+                        "start %s again at %s".formatted(run.stages().get(step).name(), old), null));
+            }
         }
         return run.with(stages, tasks);
     }

@@ -1,7 +1,6 @@
 package io.holdfast.node.plans;
 
 import io.holdfast.node.api.BackupFacts;
-import io.holdfast.node.api.BackupLabel;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.api.RestorePointApi.Aim;
@@ -255,7 +254,7 @@ public final class WarmCopies {
         if (wanted(source).equals(newest)) {
             return "";
         }
-        return facts.label() == BackupLabel.GOOD
+        return facts.isClean() && !newest.get().isIncomplete()
                 ? isShipping(source) ? "it follows the shipped WAL each hour" : "the newest backup is not protected yet"
                 : "the newest backup is " + facts.labelWords();
     }

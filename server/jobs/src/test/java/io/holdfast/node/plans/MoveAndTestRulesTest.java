@@ -140,6 +140,24 @@ class MoveAndTestRulesTest {
     }
 
     @Test
+    void walIsShippedOnEachMachineUnlessTheMoveHasItsServerDown() {
+        PlanRun move = plan(false);
+        for (Task stuck : move.tasks()) {
+            PlanRun run = play(move, task -> task.equals(stuck) ? TaskState.FAILED : TaskState.DONE);
+            boolean hasSwitched = performed.stream().anyMatch(task -> task.kind() == Kind.RESTORE);
+            assertThat(RunRules.keepsDown(run, TestCluster.CRIT, Site.LOCAL, "/data"))
+                    .as(stuck.title())
+                    .isEqualTo(stuck.stage()
+                            > move.tasksOf(Kind.SWITCHOVER).getFirst().stage());
+            if (hasSwitched) {
+                assertThat(RunRules.keepsDown(run, TestCluster.CRIT, Site.DR, "/data"))
+                        .as(stuck.title())
+                        .isEqualTo(performed.stream().noneMatch(task -> task.kind() == Kind.START));
+            }
+        }
+    }
+
+    @Test
     void aMoveFromADeadMachineCanBeSkippedThrough() {
         Function<Task, TaskState> dead = task -> task.machine().equals("local") ? TaskState.FAILED : TaskState.DONE;
         PlanRun run = play(plan(false), dead);
