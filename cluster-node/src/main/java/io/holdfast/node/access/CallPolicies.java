@@ -114,6 +114,7 @@ public final class CallPolicies {
                 unaudited(NodeApi::jobs, PREFER_LEADER, withHandler(VIEW, ScopedViews::jobs)),
                 unaudited(NodeApi::job, BY_SERVICE, withHandler(VIEW, ScopedCalls::job))
                         .forOwners(OwnerAccessRules::ownedJob),
+                unaudited(NodeApi::awaitJob, BY_SERVICE, withHandler(VIEW, ScopedCalls::awaitJob)),
                 unaudited(NodeApi::jobCourse, PREFER_LEADER, withHandler(VIEW, ScopedViews::jobCourse))
                         .forOwners(OwnerAccessRules::jobCourse),
                 unaudited(NodeApi::resolve, LOCAL, clusterWide(VIEW)),

@@ -35,6 +35,10 @@ final class ScopedCalls {
                 scope, scope.require(scope.contains(job.client()), "job " + id).cancelJob(id));
     }
 
+    static JobView awaitJob(ClientScope scope, UUID id) {
+        return ScopedViews.job(scope, scope.api().awaitJob(id));
+    }
+
     static JobView job(ClientScope scope, UUID id) {
         return ScopedViews.job(scope, scope.api().job(id));
     }

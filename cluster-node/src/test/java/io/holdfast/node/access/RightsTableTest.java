@@ -150,7 +150,7 @@ class RightsTableTest {
             if (inner.name().equals(call.name()) && !inner.name().matches("piece|job")) {
                 throw new Passed();
             }
-            return inner.name().equals("job") ? fixture.fake.job(FakeNodeApi.JOB) : inner.on(fixture.fake);
+            return inner.name().matches("job|awaitJob") ? fixture.fake.job(FakeNodeApi.JOB) : inner.on(fixture.fake);
         });
         try {
             ScopedValue.where(

@@ -27,6 +27,10 @@ public interface JobApi {
     @AllowOwners
     JobView job(UUID id);
 
+    /** As {@link #job}, but waits up to a second for the end of a job that is open. */
+    @Route(value = "GET /jobs/{id}/end", idOf = "job")
+    JobView awaitJob(UUID id);
+
     /** Asks a running job to stop. Returns the job as it stands, possibly still OPEN. */
     @Route(value = "POST /jobs/{id}/cancel", idOf = "job")
     @AllowOwners

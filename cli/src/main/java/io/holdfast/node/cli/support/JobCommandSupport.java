@@ -31,6 +31,8 @@ public final class JobCommandSupport {
     /** How often to check for {@link #BLOCKING_PROBLEMS} while waiting for the other site. */
     private static final long PROBLEM_CHECK_INTERVAL_NANOS = 45_000_000_000L;
 
+    private static final long MIN_POLL_NANOS = 30_000_000;
+
     private static final List<String> BLOCKING_PROBLEMS = List.of("damage", "unreachable");
 
     private JobCommandSupport() {}
@@ -70,6 +72,7 @@ public final class JobCommandSupport {
         boolean waitReported = false;
         long lastContact = System.nanoTime();
         long began = lastContact;
+        boolean letsNodeWait = true;
         try (CommandOutput.Progress progress = output.progress();
                 InterruptNotice _ = new InterruptNotice(
                         progress,
@@ -82,8 +85,11 @@ public final class JobCommandSupport {
                             .formatted(job.progress().phase(), job.id()));
                 }
                 progress.show(progressLine(job));
+                long asked = System.nanoTime();
                 try {
-                    sleepBeforePoll(began);
+                    if (!letsNodeWait) {
+                        sleepBeforePoll(began);
+                    }
                 } catch (InterruptedException e) {
                     Thread.currentThread().interrupt();
                     throw unknownOutcome(job, "the command was interrupted", e);
@@ -91,12 +97,16 @@ public final class JobCommandSupport {
                 try {
                     UUID next = job.continuedBy();
                     UUID id = next == null ? job.id() : next;
-                    JobView now = cluster.poll(api -> api.job(id));
+                    boolean waits = letsNodeWait;
+                    JobView now = cluster.poll(api -> waits ? api.awaitJob(id) : api.job(id));
+                    // A node whose own state lags answers at once.
+                    letsNodeWait = System.nanoTime() - asked > MIN_POLL_NANOS;
                     if (now.state() == JobView.State.OPEN || now.state() != job.state()) {
                         lastContact = System.nanoTime();
                     }
                     job = now;
                 } catch (ApiException e) {
+                    letsNodeWait = false;
                     boolean gone = e.kind() != ApiException.Kind.UNAVAILABLE && e.kind() != ApiException.Kind.NOT_FOUND;
                     if (gone || System.nanoTime() - lastContact > NO_RESPONSE_TIMEOUT_NANOS) {
                         throw unknownOutcome(job, String.valueOf(e.getMessage()), e);

@@ -1,5 +1,6 @@
 package io.holdfast.node.service.backups;
 
+import io.holdfast.common.Retry;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.IdentifierView;
@@ -11,6 +12,7 @@ import io.holdfast.node.service.routing.LeaderRouter;
 import io.holdfast.node.service.status.StatusService;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.NodeAddress;
+import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import org.slf4j.Logger;
@@ -25,6 +27,8 @@ public record JobApiService(
         StatusService status)
         implements JobApi {
     private static final Logger LOG = LoggerFactory.getLogger(JobApiService.class);
+    private static final Duration MAX_WAIT = Duration.ofSeconds(1);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
     @Override
     public JobView startBackup(Requests.Backup request) {
@@ -49,6 +53,12 @@ public record JobApiService(
     @Override
     public JobView job(UUID id) {
         return withRemoteLogs(router.read(leader -> leader.job(id), () -> jobService.job(id)));
+    }
+
+    @Override
+    public JobView awaitJob(UUID id) {
+        var _ = Retry.upTo(MAX_WAIT, POLL_INTERVAL).until(() -> !jobService.isOpen(id));
+        return job(id);
     }
 
     /** Adds other nodes' log lines for a job that this process did not follow to its end. */

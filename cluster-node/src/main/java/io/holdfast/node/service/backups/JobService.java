@@ -312,6 +312,14 @@ public record JobService(
                 Micros.now(clock));
     }
 
+    boolean isOpen(UUID id) {
+        return queries.get()
+                .state()
+                .job(id)
+                .filter(job -> job.state() == JobState.OPEN)
+                .isPresent();
+    }
+
     JobView job(UUID id) {
         StateQueries current = queries.get();
         return view(current, requireJob(current, id), true);

@@ -429,6 +429,11 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
     }
 
     @Override
+    public JobView awaitJob(UUID id) {
+        return job(id);
+    }
+
+    @Override
     public JobView job(UUID id) {
         if (!id.equals(JOB)) {
             throw new ApiException(ApiException.Kind.NOT_FOUND, "There is no job " + id + ".", "See: holdfast jobs.");
