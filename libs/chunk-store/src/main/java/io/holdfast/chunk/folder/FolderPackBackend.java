@@ -23,6 +23,7 @@ final class FolderPackBackend implements PackBackend {
     private final DiskIo disk;
     private final PooledPackReader readers;
     private final ManifestNodeReadAhead nodeReadAhead;
+    private final PackCacheTrimmer trimmer = new PackCacheTrimmer();
 
     /** Does no I/O; the folder need not exist. */
     FolderPackBackend(Path folder, DiskIo disk) {
@@ -70,7 +71,7 @@ final class FolderPackBackend implements PackBackend {
 
     @Override
     public Appender appendTo(int pack, long length) throws IOException {
-        return disk.append(packFile(pack), length);
+        return trimmer.watch(packFile(pack), length, disk.append(packFile(pack), length));
     }
 
     @Override
