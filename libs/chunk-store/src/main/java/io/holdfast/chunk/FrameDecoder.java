@@ -6,6 +6,7 @@ import java.lang.ref.Cleaner;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
+import java.util.Arrays;
 import java.util.List;
 import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
@@ -28,6 +29,7 @@ public final class FrameDecoder implements AutoCloseable {
     private final Decompressor decompressor = new Decompressor();
     private final Cleaner.Cleanable cleanable = CLEANER.register(this, decompressor);
     private byte[] scratch = new byte[0];
+    private byte[] decompressed = new byte[0];
 
     /** A decoder holds no secret between calls. */
     public FrameDecoder() {}
@@ -48,6 +50,12 @@ public final class FrameDecoder implements AutoCloseable {
      *     opened by its key
      */
     public Opened open(Reference reference, byte[] frame) throws StoreException.Corrupt {
+        Frame.Header header = verify(reference, frame);
+        ByteBuffer plain = decompress(reference.id(), decrypt(reference, frame, header), false);
+        return new Opened(header.kind(), plain.array(), header.children());
+    }
+
+    private Frame.Header verify(Reference reference, byte[] frame) throws StoreException.Corrupt {
         sha256.update(frame);
         ChunkId id = ChunkId.of(sha256.digest());
         if (!id.equals(reference.id())) {
@@ -57,17 +65,25 @@ public final class FrameDecoder implements AutoCloseable {
         if (header.kind() == FrameKind.PIECE) {
             throw new StoreException.Corrupt("Cannot open " + id + ": a PIECE is not sealed; expected DATA, NODE");
         }
-        byte[] plain = decompress(id, decrypt(reference, frame, header));
-        return new Opened(header.kind(), plain, header.children());
+        return header;
     }
 
     /** @throws StoreException.Corrupt as {@link #open}, or if the frame is not a DATA frame */
     public byte[] data(Reference reference, byte[] frame) throws StoreException.Corrupt {
-        Opened opened = open(reference, frame);
-        if (opened.kind() != FrameKind.DATA) {
-            throw new StoreException.Corrupt("Chunk " + reference.id() + " of a file is a " + opened.kind());
+        return data(reference, frame, false).array();
+    }
+
+    /** As {@link #data}, but in an array that the next call reuses. */
+    public ByteBuffer borrowData(Reference reference, byte[] frame) throws StoreException.Corrupt {
+        return data(reference, frame, true);
+    }
+
+    private ByteBuffer data(Reference reference, byte[] frame, boolean isBorrowed) throws StoreException.Corrupt {
+        Frame.Header header = verify(reference, frame);
+        if (header.kind() != FrameKind.DATA) {
+            throw new StoreException.Corrupt("Chunk " + reference.id() + " of a file is a " + header.kind());
         }
-        return opened.plain();
+        return decompress(reference.id(), decrypt(reference, frame, header), isBorrowed);
     }
 
     /** Decrypts into the scratch buffer and returns the byte count. */
@@ -92,7 +108,7 @@ public final class FrameDecoder implements AutoCloseable {
         }
     }
 
-    private byte[] decompress(ChunkId id, int bytes) throws StoreException.Corrupt {
+    private ByteBuffer decompress(ChunkId id, int bytes, boolean isBorrowed) throws StoreException.Corrupt {
         ByteBuffer in = ByteBuffer.wrap(scratch, 0, bytes);
         byte codec = in.get();
         int length = in.getInt();
@@ -105,24 +121,25 @@ public final class FrameDecoder implements AutoCloseable {
                     "Chunk %s has codec %d and %d plain bytes in %d; expected 0 or 1, at most %d"
                             .formatted(id, codec, length, contentBytes, Frame.MAX_PLAIN_BYTES));
         }
-        byte[] plain = new byte[length];
         if (codec == ChunkSealer.CODEC_RAW) {
-            System.arraycopy(scratch, Frame.SEAL_PREFIX_BYTES, plain, 0, length);
-            return plain;
+            return isBorrowed ? in : ByteBuffer.wrap(Arrays.copyOfRange(scratch, Frame.SEAL_PREFIX_BYTES, bytes));
         }
-        int decompressed;
+        if (isBorrowed && decompressed.length < length) {
+            decompressed = new byte[Math.clamp(2L * decompressed.length, length, Frame.MAX_PLAIN_BYTES)];
+        }
+        byte[] plain = isBorrowed ? decompressed : new byte[length];
+        int count;
         try {
-            decompressed = decompressor
+            count = decompressor
                     .context()
                     .decompressByteArray(plain, 0, length, scratch, Frame.SEAL_PREFIX_BYTES, contentBytes);
         } catch (ZstdException e) {
             throw new StoreException.Corrupt("Chunk " + id + " does not decompress: " + e.getMessage());
         }
-        if (decompressed != length) {
-            throw new StoreException.Corrupt(
-                    "Chunk %s decompresses to %d bytes, not %d".formatted(id, decompressed, length));
+        if (count != length) {
+            throw new StoreException.Corrupt("Chunk %s decompresses to %d bytes, not %d".formatted(id, count, length));
         }
-        return plain;
+        return ByteBuffer.wrap(plain, 0, length);
     }
 
     /** Frees zstd's native memory, which otherwise happens on garbage collection. */

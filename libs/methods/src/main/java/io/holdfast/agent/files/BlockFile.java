@@ -16,6 +16,7 @@ public final class BlockFile implements BlockSource, BlockSink, AutoCloseable {
     private final int fd;
     private final long size;
     private final boolean isDevice;
+    private final DropBehind cache;
 
     /** The range from the last queried offset up to this one is a hole. */
     private long nextDataOffset = -1;
@@ -27,6 +28,7 @@ public final class BlockFile implements BlockSource, BlockSink, AutoCloseable {
             this.size = channel.size(); // works for devices too, unlike stat(2)
         }
         this.fd = Posix.openat(Posix.AT_FDCWD, name, isDevice ? flags : flags & ~Posix.O_EXCL, 0);
+        this.cache = new DropBehind(fd, name, size);
     }
 
     public static BlockFile openForReading(Path path) throws IOException {
@@ -81,6 +83,7 @@ public final class BlockFile implements BlockSource, BlockSink, AutoCloseable {
 
     @Override
     public void read(long offset, byte[] into, int length) throws IOException {
+        cache.beforeRead(offset);
         for (int done = 0; done < length; ) {
             int count = Posix.pread(fd, into, done, length - done, offset + done, name);
             if (count == 0) {
@@ -114,6 +117,7 @@ public final class BlockFile implements BlockSource, BlockSink, AutoCloseable {
 
     @Override
     public void close() {
+        cache.close();
         Posix.close(fd);
     }
 }

@@ -5,6 +5,7 @@ import io.holdfast.chunk.FrameDecoder;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.StoreException;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Iterator;
@@ -20,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 final class ChunkFetcher implements AutoCloseable {
     /** A fetched chunk, which may not be decoded yet. */
     interface Chunk {
-        /** Returns the decoded bytes; the same array on every call. */
-        byte[] decoded() throws StoreException.Corrupt;
+        /** Returns the decoded bytes, which are valid until the sink returns. The caller must not move the buffer's position. */
+        ByteBuffer decoded() throws StoreException.Corrupt;
     }
 
     interface Sink {
@@ -112,20 +113,21 @@ final class ChunkFetcher implements AutoCloseable {
     /** After a failure of the sink, the later chunks are dropped. */
     private void deliverOldest(Sink sink) throws IOException {
         Decoding oldest = inFlight.remove();
-        oldest.awaitAndReleaseDecoder();
         try {
             sink.accept(oldest);
         } catch (IOException | RuntimeException e) {
             inFlight.forEach(Decoding::awaitAndReleaseDecoder);
             inFlight.clear();
             throw e;
+        } finally {
+            oldest.awaitAndReleaseDecoder();
         }
     }
 
     private final class Undecoded implements Chunk {
         private final Reference reference;
         private final byte[] frame;
-        private byte @Nullable [] plain;
+        private @Nullable ByteBuffer plain;
 
         Undecoded(Reference reference, byte[] frame) {
             this.reference = reference;
@@ -133,9 +135,9 @@ final class ChunkFetcher implements AutoCloseable {
         }
 
         @Override
-        public byte[] decoded() throws StoreException.Corrupt {
+        public ByteBuffer decoded() throws StoreException.Corrupt {
             if (plain == null) {
-                plain = ownDecoder.data(reference, frame);
+                plain = ownDecoder.borrowData(reference, frame);
             }
             return plain;
         }
@@ -143,13 +145,13 @@ final class ChunkFetcher implements AutoCloseable {
 
     private final class Decoding implements Chunk {
         private final FrameDecoder decoder;
-        private final CompletableFuture<byte[]> result = new CompletableFuture<>();
+        private final CompletableFuture<ByteBuffer> result = new CompletableFuture<>();
 
         Decoding(FrameDecoder decoder, Reference reference, byte[] frame) {
             this.decoder = decoder;
             Thread.startVirtualThread(() -> {
                 try {
-                    result.complete(decoder.data(reference, frame));
+                    result.complete(decoder.borrowData(reference, frame));
                 } catch (Throwable e) {
                     result.completeExceptionally(e);
                 }
@@ -158,12 +160,12 @@ final class ChunkFetcher implements AutoCloseable {
 
         /** Waits for the result, and gives the decoder back. */
         void awaitAndReleaseDecoder() {
-            var _ = result.exceptionally(_ -> new byte[0]).join();
+            var _ = result.exceptionally(_ -> ByteBuffer.allocate(0)).join();
             sharedDecoders.add(decoder);
         }
 
         @Override
-        public byte[] decoded() throws StoreException.Corrupt {
+        public ByteBuffer decoded() throws StoreException.Corrupt {
             try {
                 return result.join();
             } catch (CompletionException e) {

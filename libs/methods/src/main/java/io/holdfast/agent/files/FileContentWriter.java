@@ -10,6 +10,7 @@ import io.holdfast.chunk.StoreException;
 import io.holdfast.standard.Overwrite;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -35,6 +36,7 @@ final class FileContentWriter implements AutoCloseable {
     private final ChunkFetcher fetcher;
     private final LongConsumer onWritten;
     private final RestoreFolderManager folders;
+    private final DirectWriter direct = new DirectWriter();
     private @Nullable Open currentFile;
 
     /**
@@ -73,6 +75,7 @@ final class FileContentWriter implements AutoCloseable {
         final FileToRestore task;
         final int fd;
         final RestoreFolderManager.Place place;
+        boolean isDirect;
         boolean closed;
         long position;
         long dataBytes;
@@ -215,7 +218,7 @@ final class FileContentWriter implements AutoCloseable {
         if (output == null || output.task != file) {
             return; // the file has already failed and was reported
         }
-        byte[] plain;
+        ByteBuffer plain;
         try {
             plain = chunk.decoded();
         } catch (StoreException.Corrupt e) {
@@ -225,15 +228,16 @@ final class FileContentWriter implements AutoCloseable {
         append(output, index, plain);
     }
 
-    private void append(Open output, int index, byte[] plain) throws IOException {
+    private void append(Open output, int index, ByteBuffer plain) throws IOException {
         FileToRestore file = output.task;
-        if (plain.length == 0 && file.entry().content().size() > 1) {
+        if (!plain.hasRemaining() && file.entry().content().size() > 1) {
             handleDamage(file, "one of its chunks is empty");
             return;
         }
         try {
             write(output, plain);
             if (index == file.entry().content().size() - 1) {
+                flush(output);
                 finishFile();
             }
         } catch (IOException e) {
@@ -244,6 +248,12 @@ final class FileContentWriter implements AutoCloseable {
                                 + "; what was restored stays, and no other file was changed. Free space, then restore again with --overwrite changed");
             }
             failFile(file, "not restored: " + FileScanner.reason(e));
+        }
+    }
+
+    private void flush(Open output) throws Posix.Failure {
+        if (output.isDirect) {
+            direct.flush();
         }
     }
 
@@ -267,6 +277,8 @@ final class FileContentWriter implements AutoCloseable {
                     Posix.ftruncate(fd, file.entry().size(), path);
                 }
                 currentFile = new Open(file, fd, place);
+                currentFile.isDirect =
+                        direct.begin(fd, file.entry().name(), file.entry().dataBytes());
                 return true;
             } catch (IOException e) {
                 Posix.close(fd);
@@ -281,11 +293,12 @@ final class FileContentWriter implements AutoCloseable {
     }
 
     /** Writes a chunk, or the part of it that is the file's, between the holes. */
-    private void write(Open output, byte[] plain) throws IOException {
+    private void write(Open output, ByteBuffer chunk) throws IOException {
+        byte[] plain = chunk.array();
         ManifestEntry entry = output.task.entry();
         boolean alone = entry.content().size() > 1;
-        int from = alone ? 0 : Math.min(entry.offset(), plain.length);
-        int to = alone ? plain.length : (int) Math.min(plain.length, from + entry.dataBytes());
+        int from = chunk.position() + (alone ? 0 : Math.min(entry.offset(), chunk.remaining()));
+        int to = alone ? chunk.limit() : (int) Math.min(chunk.limit(), from + entry.dataBytes());
         boolean hole = to - from >= MIN_HOLE_BYTES && isZero(plain, from, to);
         output.endsInHole = hole;
         output.dataBytes += to - from;
@@ -294,7 +307,9 @@ final class FileContentWriter implements AutoCloseable {
         while (from < to) {
             int length = (int) Math.min(to - from, output.bytesUntilHole());
             if (!hole) {
-                length = Posix.pwrite(output.fd, plain, from, length, output.position, entry.name());
+                length = output.isDirect
+                        ? direct.write(plain, from, length, output.position)
+                        : Posix.pwrite(output.fd, plain, from, length, output.position, entry.name());
             }
             output.position += length;
             from += length;
@@ -316,7 +331,7 @@ final class FileContentWriter implements AutoCloseable {
             return;
         }
         try {
-            if (output.endsInHole || output.position < entry.size()) {
+            if (output.isDirect || output.endsInHole || output.position < entry.size()) {
                 Posix.ftruncate(output.fd, entry.size(), path);
             }
             attributeWriter.apply(output.fd, path, entry, false);
@@ -358,6 +373,7 @@ final class FileContentWriter implements AutoCloseable {
             try {
                 int folder = folders.open(RestoreFolderManager.parent(file.path()));
                 if (output.position > 0 && PathBytes.isSafeName(aside)) {
+                    flush(output);
                     Posix.ftruncate(output.fd, output.position, aside);
                     Posix.renameat(output.place.folder(), output.place.name(), folder, aside);
                     kept = "its first %s bytes are in %s".formatted(output.position, PathBytes.text(aside));

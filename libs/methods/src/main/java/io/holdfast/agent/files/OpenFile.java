@@ -20,12 +20,14 @@ final class OpenFile implements AutoCloseable {
     private final byte[] name;
     private final FileScanner.Stat stat;
     private final List<Hole> holes;
+    private final DropBehind cache;
 
     private OpenFile(int fd, byte[] name, FileScanner.Stat stat) throws Posix.Failure {
         this.fd = fd;
         this.name = name;
         this.stat = stat;
         this.holes = stat.isSparse() ? findHoles() : List.of();
+        this.cache = new DropBehind(fd, name, stat.size());
     }
 
     /**
@@ -169,6 +171,7 @@ final class OpenFile implements AutoCloseable {
             if (wanted == 0) {
                 return -1;
             }
+            cache.beforeRead(position);
             int count = Posix.pread(fd, into, offset, (int) wanted, position, name);
             if (count == 0) {
                 return -1; // the file has shrunk
@@ -180,6 +183,7 @@ final class OpenFile implements AutoCloseable {
 
     @Override
     public void close() {
+        cache.close();
         Posix.close(fd);
     }
 }

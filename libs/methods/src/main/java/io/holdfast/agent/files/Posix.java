@@ -20,6 +20,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.function.Predicate;
 
@@ -74,6 +75,7 @@ final class Posix {
     static final int O_CLOEXEC = 02000000;
     static final int O_PATH = 010000000;
     static final int O_DIRECTORY = IS_ARM64 ? 040000 : 0200000;
+    private static final int O_DIRECT = IS_ARM64 ? 0200000 : 040000;
     static final int O_NOFOLLOW = IS_ARM64 ? 0100000 : 0400000;
 
     private static final int AT_SYMLINK_NOFOLLOW = 0x100;
@@ -86,6 +88,11 @@ final class Posix {
     private static final int STATX_BYTES = 256;
     private static final int STAT_BYTES = 144;
     private static final int STATVFS_BYTES = 112;
+    private static final int F_SETFL = 4;
+    private static final int PROT_READ = 1;
+    private static final int MAP_SHARED = 1;
+    private static final int POSIX_FADV_DONTNEED = 4;
+    private static final int STATFS_BYTES = 120;
     private static final int SEEK_SET = 0;
     private static final int SEEK_DATA = 3;
     private static final int SEEK_HOLE = 4;
@@ -142,6 +149,17 @@ final class Posix {
     private static final MethodHandle SYNCFS = handle("syncfs", JAVA_INT, JAVA_INT);
     private static final MethodHandle GETEUID = handle("geteuid", JAVA_INT);
     private static final MethodHandle STRERROR = handle("strerror", ADDRESS, JAVA_INT);
+
+    /** For large files only, so that a short job need not link them. */
+    private static final class Cache {
+        static final MethodHandle FSTATFS = handle("fstatfs", JAVA_INT, JAVA_INT, ADDRESS);
+        static final MethodHandle MMAP =
+                handle("mmap", JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_INT, JAVA_INT, JAVA_INT, JAVA_LONG);
+        static final MethodHandle MUNMAP = handle("munmap", JAVA_INT, JAVA_LONG, JAVA_LONG);
+        static final MethodHandle MINCORE = handle("mincore", JAVA_INT, JAVA_LONG, JAVA_LONG, ADDRESS);
+        static final MethodHandle FADVISE = handle("posix_fadvise", JAVA_INT, JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_INT);
+        static final MethodHandle GETPAGESIZE = handle("getpagesize", JAVA_INT);
+    }
 
     /** Set once statx proves unusable: before Linux 4.11, or under an old container's seccomp filter. */
     private static volatile boolean lacksStatx;
@@ -236,6 +254,64 @@ final class Posix {
             MemorySegment.copy(from, offset, content, JAVA_BYTE, 0, some);
             return (long) PWRITE.invokeExact(state, fd, content, (long) some, position);
         });
+    }
+
+    /** Writes at most a segment's bytes at a position, and returns the count. */
+    static int pwrite(int fd, MemorySegment from, long position, byte[] path) throws Failure {
+        return (int) call(
+                "write", path, (arena, state) -> (long) PWRITE.invokeExact(state, fd, from, from.byteSize(), position));
+    }
+
+    /** Also clears the file's other status flags. */
+    static void setDirect(int fd, boolean isDirect, byte[] path) throws Failure {
+        fcntl(fd, F_SETFL, MemorySegment.ofAddress(isDirect ? O_DIRECT : 0), path);
+    }
+
+    /** The magic number of a file's file system. */
+    static long fileSystemType(int fd, byte[] path) throws Failure {
+        SyscallBuffer memory = SyscallBuffer.begin();
+        MemorySegment found = memory.allocate(STATFS_BYTES, 8);
+        call("statfs", path, memory, (arena, state) -> (int) Cache.FSTATFS.invokeExact(state, fd, found));
+        return found.get(JAVA_LONG, 0);
+    }
+
+    static int pageBytes() {
+        try {
+            return (int) Cache.GETPAGESIZE.invokeExact(SyscallBuffer.begin().callState());
+        } catch (Throwable e) {
+            throw new AssertionError(e);
+        }
+    }
+
+    /** The pages of a range that the page cache lacks, counted from its start. None if the caller may not write to the file. */
+    static BitSet uncachedPages(int fd, long offset, long length, byte[] path) throws Failure {
+        int pages = Math.toIntExact(Math.ceilDiv(length, pageBytes()));
+        long mapping = call("mmap", path, (arena, state) ->
+                (long) Cache.MMAP.invokeExact(state, 0L, length, PROT_READ, MAP_SHARED, fd, offset));
+        try {
+            SyscallBuffer memory = SyscallBuffer.begin();
+            MemorySegment found = memory.content().asSlice(0, pages);
+            call("mincore", path, memory, (arena, state) ->
+                    (int) Cache.MINCORE.invokeExact(state, mapping, length, found));
+            byte[] states = memory.copyOf(found, pages).array();
+            BitSet uncached = new BitSet(pages);
+            for (int page = 0; page < pages; page++) {
+                uncached.set(page, (states[page] & 1) == 0);
+            }
+            return uncached;
+        } finally {
+            call("munmap", path, (arena, state) -> (int) Cache.MUNMAP.invokeExact(state, mapping, length));
+        }
+    }
+
+    /** Only a hint: the kernel keeps pages that are dirty or mapped. */
+    static void dropFromCache(int fd, long offset, long length) {
+        try {
+            var _ = (int) Cache.FADVISE.invokeExact(
+                    SyscallBuffer.begin().callState(), fd, offset, length, POSIX_FADV_DONTNEED);
+        } catch (Throwable e) {
+            throw new AssertionError(e);
+        }
     }
 
     /** Returns the next data offset at or after {@code position}; {@code end} if there is none. */
