@@ -43,6 +43,10 @@ public final class FrameDecoder implements AutoCloseable {
     @SuppressWarnings("ArrayRecordComponent") // never compared
     public record Opened(FrameKind kind, byte[] plain, List<ChunkId> children) {}
 
+    /** Plaintext in a part of an array. */
+    @SuppressWarnings("ArrayRecordComponent") // never compared
+    public record Plain(byte[] array, int offset, int length) {}
+
     /**
      * Opens a DATA or NODE frame.
      *
@@ -51,7 +55,7 @@ public final class FrameDecoder implements AutoCloseable {
      */
     public Opened open(Reference reference, byte[] frame) throws StoreException.Corrupt {
         Frame.Header header = verify(reference, frame);
-        ByteBuffer plain = decompress(reference.id(), decrypt(reference, frame, header), false);
+        Plain plain = decompress(reference.id(), decrypt(reference, frame, header), false);
         return new Opened(header.kind(), plain.array(), header.children());
     }
 
@@ -74,11 +78,11 @@ public final class FrameDecoder implements AutoCloseable {
     }
 
     /** As {@link #data}, but in an array that the next call reuses. */
-    public ByteBuffer borrowData(Reference reference, byte[] frame) throws StoreException.Corrupt {
+    public Plain borrowData(Reference reference, byte[] frame) throws StoreException.Corrupt {
         return data(reference, frame, true);
     }
 
-    private ByteBuffer data(Reference reference, byte[] frame, boolean isBorrowed) throws StoreException.Corrupt {
+    private Plain data(Reference reference, byte[] frame, boolean isBorrowed) throws StoreException.Corrupt {
         Frame.Header header = verify(reference, frame);
         if (header.kind() != FrameKind.DATA) {
             throw new StoreException.Corrupt("Chunk " + reference.id() + " of a file is a " + header.kind());
@@ -108,7 +112,7 @@ public final class FrameDecoder implements AutoCloseable {
         }
     }
 
-    private ByteBuffer decompress(ChunkId id, int bytes, boolean isBorrowed) throws StoreException.Corrupt {
+    private Plain decompress(ChunkId id, int bytes, boolean isBorrowed) throws StoreException.Corrupt {
         ByteBuffer in = ByteBuffer.wrap(scratch, 0, bytes);
         byte codec = in.get();
         int length = in.getInt();
@@ -122,7 +126,9 @@ public final class FrameDecoder implements AutoCloseable {
                             .formatted(id, codec, length, contentBytes, Frame.MAX_PLAIN_BYTES));
         }
         if (codec == ChunkSealer.CODEC_RAW) {
-            return isBorrowed ? in : ByteBuffer.wrap(Arrays.copyOfRange(scratch, Frame.SEAL_PREFIX_BYTES, bytes));
+            return isBorrowed
+                    ? new Plain(scratch, Frame.SEAL_PREFIX_BYTES, length)
+                    : new Plain(Arrays.copyOfRange(scratch, Frame.SEAL_PREFIX_BYTES, bytes), 0, length);
         }
         if (isBorrowed && decompressed.length < length) {
             decompressed = new byte[Math.clamp(2L * decompressed.length, length, Frame.MAX_PLAIN_BYTES)];
@@ -139,7 +145,7 @@ public final class FrameDecoder implements AutoCloseable {
         if (count != length) {
             throw new StoreException.Corrupt("Chunk %s decompresses to %d bytes, not %d".formatted(id, count, length));
         }
-        return ByteBuffer.wrap(plain, 0, length);
+        return new Plain(plain, 0, length);
     }
 
     /** Frees zstd's native memory, which otherwise happens on garbage collection. */

@@ -2,10 +2,10 @@ package io.holdfast.agent.files;
 
 import io.holdfast.agent.piece.FrameSource;
 import io.holdfast.chunk.FrameDecoder;
+import io.holdfast.chunk.FrameDecoder.Plain;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.StoreException;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Iterator;
@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 final class ChunkFetcher implements AutoCloseable {
     /** A fetched chunk, which may not be decoded yet. */
     interface Chunk {
-        /** Returns the decoded bytes, which are valid until the sink returns. The caller must not move the buffer's position. */
-        ByteBuffer decoded() throws StoreException.Corrupt;
+        /** Returns the decoded bytes, which are valid until the sink returns. */
+        Plain decoded() throws StoreException.Corrupt;
     }
 
     interface Sink {
@@ -127,7 +127,7 @@ final class ChunkFetcher implements AutoCloseable {
     private final class Undecoded implements Chunk {
         private final Reference reference;
         private final byte[] frame;
-        private @Nullable ByteBuffer plain;
+        private @Nullable Plain plain;
 
         Undecoded(Reference reference, byte[] frame) {
             this.reference = reference;
@@ -135,7 +135,7 @@ final class ChunkFetcher implements AutoCloseable {
         }
 
         @Override
-        public ByteBuffer decoded() throws StoreException.Corrupt {
+        public Plain decoded() throws StoreException.Corrupt {
             if (plain == null) {
                 plain = ownDecoder.borrowData(reference, frame);
             }
@@ -145,7 +145,7 @@ final class ChunkFetcher implements AutoCloseable {
 
     private final class Decoding implements Chunk {
         private final FrameDecoder decoder;
-        private final CompletableFuture<ByteBuffer> result = new CompletableFuture<>();
+        private final CompletableFuture<Plain> result = new CompletableFuture<>();
 
         Decoding(FrameDecoder decoder, Reference reference, byte[] frame) {
             this.decoder = decoder;
@@ -160,12 +160,12 @@ final class ChunkFetcher implements AutoCloseable {
 
         /** Waits for the result, and gives the decoder back. */
         void awaitAndReleaseDecoder() {
-            var _ = result.exceptionally(_ -> ByteBuffer.allocate(0)).join();
+            var _ = result.exceptionally(_ -> new Plain(new byte[0], 0, 0)).join();
             sharedDecoders.add(decoder);
         }
 
         @Override
-        public ByteBuffer decoded() throws StoreException.Corrupt {
+        public Plain decoded() throws StoreException.Corrupt {
             try {
                 return result.join();
             } catch (CompletionException e) {

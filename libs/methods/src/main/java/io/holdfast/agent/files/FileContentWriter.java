@@ -4,13 +4,13 @@ import com.google.common.primitives.Bytes;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.PieceReader;
+import io.holdfast.chunk.FrameDecoder.Plain;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.standard.Overwrite;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -218,7 +218,7 @@ final class FileContentWriter implements AutoCloseable {
         if (output == null || output.task != file) {
             return; // the file has already failed and was reported
         }
-        ByteBuffer plain;
+        Plain plain;
         try {
             plain = chunk.decoded();
         } catch (StoreException.Corrupt e) {
@@ -228,9 +228,9 @@ final class FileContentWriter implements AutoCloseable {
         append(output, index, plain);
     }
 
-    private void append(Open output, int index, ByteBuffer plain) throws IOException {
+    private void append(Open output, int index, Plain plain) throws IOException {
         FileToRestore file = output.task;
-        if (!plain.hasRemaining() && file.entry().content().size() > 1) {
+        if (plain.length() == 0 && file.entry().content().size() > 1) {
             handleDamage(file, "one of its chunks is empty");
             return;
         }
@@ -293,12 +293,13 @@ final class FileContentWriter implements AutoCloseable {
     }
 
     /** Writes a chunk, or the part of it that is the file's, between the holes. */
-    private void write(Open output, ByteBuffer chunk) throws IOException {
+    private void write(Open output, Plain chunk) throws IOException {
         byte[] plain = chunk.array();
         ManifestEntry entry = output.task.entry();
         boolean alone = entry.content().size() > 1;
-        int from = chunk.position() + (alone ? 0 : Math.min(entry.offset(), chunk.remaining()));
-        int to = alone ? chunk.limit() : (int) Math.min(chunk.limit(), from + entry.dataBytes());
+        int from = chunk.offset() + (alone ? 0 : Math.min(entry.offset(), chunk.length()));
+        int end = chunk.offset() + chunk.length();
+        int to = alone ? end : (int) Math.min(end, from + entry.dataBytes());
         boolean hole = to - from >= MIN_HOLE_BYTES && isZero(plain, from, to);
         output.endsInHole = hole;
         output.dataBytes += to - from;

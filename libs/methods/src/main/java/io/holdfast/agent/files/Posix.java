@@ -293,10 +293,10 @@ final class Posix {
             MemorySegment found = memory.content().asSlice(0, pages);
             call("mincore", path, memory, (arena, state) ->
                     (int) Cache.MINCORE.invokeExact(state, mapping, length, found));
-            byte[] states = memory.copyOf(found, pages).array();
+            ByteBuffer states = memory.copyOf(found, pages);
             BitSet uncached = new BitSet(pages);
             for (int page = 0; page < pages; page++) {
-                uncached.set(page, (states[page] & 1) == 0);
+                uncached.set(page, (states.get(page) & 1) == 0);
             }
             return uncached;
         } finally {
