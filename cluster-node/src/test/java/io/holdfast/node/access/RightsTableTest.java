@@ -147,7 +147,7 @@ class RightsTableTest {
                 return List.of(new UndoApi.Undoable(
                         asked, asked, AccessFixture.WWW, "www", "local", "/srv", asked, Moment.of(0), Moment.of(0)));
             }
-            if (inner.name().equals(call.name()) && !inner.name().matches("piece|job")) {
+            if (inner.name().equals(call.name()) && !inner.name().matches("piece|job|awaitJob")) {
                 throw new Passed();
             }
             return inner.name().matches("job|awaitJob") ? fixture.fake.job(FakeNodeApi.JOB) : inner.on(fixture.fake);
