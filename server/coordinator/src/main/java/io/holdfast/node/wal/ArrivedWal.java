@@ -19,7 +19,7 @@ import java.util.function.Supplier;
 
 /** How far the running WAL jobs have reached this site's store. Only the leader hears their agents, and it may be lost. Thread-safe. */
 public final class ArrivedWal {
-    /** A failover must not wait longer for what is only shown. */
+    /** What is only shown must neither hold up a failover for longer, nor make it fail. */
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
     private final Supplier<StateQueries> queries;
@@ -33,6 +33,7 @@ public final class ArrivedWal {
                 () -> CompletableFuture.supplyAsync(
                                 () -> adopter.coverageOfOpenJobs(queries.get(), site), Thread::startVirtualThread)
                         .completeOnTimeout(Map.of(), TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
+                        .exceptionally(_ -> Map.of())
                         .join(),
                 TIMEOUT);
     }
@@ -53,9 +54,12 @@ public final class ArrivedWal {
 
     private SourcePoint addTo(SourcePoint point) {
         StateQueries now = queries.get();
-        return WalJobRules.of(now.state(), now.client(point.clientName()).id(), WalSource.of(point.source()))
-                .inService(now.state(), now.client(point.clientName()))
-                .openJob()
+        return now.clients().stream()
+                .filter(client -> client.name().equals(point.clientName()))
+                .findFirst()
+                .flatMap(client -> WalJobRules.of(now.state(), client.id(), WalSource.of(point.source()))
+                        .inService(now.state(), client)
+                        .openJob())
                 .flatMap(this::of)
                 .map(until -> new SourcePoint(point.clientName(), point.source(), Moment.at(until), false))
                 .orElse(point);
