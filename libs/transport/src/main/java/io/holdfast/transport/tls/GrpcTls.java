@@ -25,6 +25,8 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.Status;
 import io.grpc.netty.shaded.io.grpc.netty.GrpcSslContexts;
 import io.grpc.netty.shaded.io.grpc.netty.InternalNettyChannelBuilder;
+import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
+import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiators;
 import io.grpc.netty.shaded.io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
 import io.grpc.netty.shaded.io.netty.handler.ssl.ClientAuth;
@@ -143,27 +145,28 @@ public final class GrpcTls {
                             addresses,
                             System.getProperty("java.io.tmpdir"));
         }
+        ProtocolNegotiator negotiator = BoundedTlsNegotiator.forServer(
+                build(ssl),
+                new BoundedTlsNegotiator.PeerCheck() {
+                    @Override
+                    public boolean isAllowed(SSLSession session) {
+                        return PeerAuthInterceptor.isAllowed(tls, enrolled, session);
+                    }
+
+                    @Override
+                    public boolean isRevoked(SSLSession session) {
+                        return PeerAuthInterceptor.isRevoked(tls, enrolled, session);
+                    }
+
+                    @Override
+                    public long revocationVersion() {
+                        return tls.revocations().version();
+                    }
+                },
+                callers);
         NettyServerBuilder builder = ServerEventLoops.configure(
                         NettyServerBuilder.forAddress(addresses.get(0)), callers.contains(PeerIdentity.AGENT_ROLE))
-                .protocolNegotiator(BoundedTlsNegotiator.forServer(
-                        build(ssl),
-                        new BoundedTlsNegotiator.PeerCheck() {
-                            @Override
-                            public boolean isAllowed(SSLSession session) {
-                                return PeerAuthInterceptor.isAllowed(tls, enrolled, session);
-                            }
-
-                            @Override
-                            public boolean isRevoked(SSLSession session) {
-                                return PeerAuthInterceptor.isRevoked(tls, enrolled, session);
-                            }
-
-                            @Override
-                            public long revocationVersion() {
-                                return tls.revocations().version();
-                            }
-                        },
-                        callers))
+                .protocolNegotiator(negotiator)
                 .executor(Executors.newThreadPerTaskExecutor(
                         Thread.ofVirtual().name("grpc-", 0).factory()))
                 .handshakeTimeout(HANDSHAKE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
@@ -180,7 +183,7 @@ public final class GrpcTls {
                 .fallbackHandlerRegistry(new UnknownMethods())
                 .addTransportFilter(PeerAuthInterceptor.verifyingFilter(tls, enrolled));
         if (callers.contains(PeerIdentity.STORAGE_ROLE)) {
-            builder.initialFlowControlWindow(WINDOW_BYTES);
+            builder.initialFlowControlWindow(WINDOW_BYTES).protocolNegotiator(new LargeFrames(negotiator));
         }
         for (InetSocketAddress address : addresses.subList(1, addresses.size())) {
             builder.addListenAddress(address);
@@ -267,6 +270,8 @@ public final class GrpcTls {
                 .flowControlWindow(WINDOW_BYTES);
         if (roles.contains(PeerIdentity.STORAGE_ROLE)) {
             builder.initialFlowControlWindow(WINDOW_BYTES);
+            InternalNettyChannelBuilder.setProtocolNegotiatorFactory(
+                    builder, () -> new LargeFrames(InternalProtocolNegotiators.tls(context, null, null)));
         }
         if (agent) {
             tls.agentProxy().ifPresent(builder::proxyDetector);

@@ -61,8 +61,8 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
     /** The HTTP/2 default. Capping is safe: an encoder must honour a smaller table size, but need not use a larger one. */
     private static final int MAX_HEADER_TABLE_BYTES = 4096;
 
-    /** HTTP/2 refuses longer frames when it sees their header. */
-    private static final int MAX_FRAME_BYTES = 16 << 10;
+    /** The limit of HTTP/2, which only DATA may exceed; see {@link LargeFrames}. */
+    private static final int MAX_CONTROL_FRAME_BYTES = 16 << 10;
 
     /** The burst allowance of frames without message data. A peer earns one more for each frame or KiB sent to it. */
     static final int CONTROL_FRAME_BURST = 2_000;
@@ -220,6 +220,10 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
             disconnect(context, "it sends more than " + MAX_SETTINGS_PER_FRAME + " settings at once");
             return;
         }
+        if (length > (data ? LargeFrames.BYTES : MAX_CONTROL_FRAME_BYTES)) {
+            disconnect(context, "it sends a frame of " + length + " bytes");
+            return;
+        }
         if (data && (header[4] & PADDED_FLAG) != 0) {
             disconnect(context, "it pads its messages");
             return;
@@ -240,11 +244,14 @@ final class InboundBufferLimiter extends ChannelDuplexHandler {
         header = new byte[HEADER_BYTES];
         context.fireChannelRead(Unpooled.wrappedBuffer(whole));
         inSettingsFrame = whole[3] == SETTINGS_FRAME;
-        if (!data && !inSettingsFrame || length == 0 || length > MAX_FRAME_BYTES) {
+        if (!data && !inSettingsFrame || length == 0) {
             passThroughBytes = length;
             return;
         }
-        content = UnpooledBuffers.buffer(length);
+        // Pooled buffers of a single size leave no gaps that the next cannot fill.
+        content = length == LargeFrames.BYTES
+                ? context.alloc().directBuffer(length, length)
+                : UnpooledBuffers.buffer(length);
     }
 
     /**

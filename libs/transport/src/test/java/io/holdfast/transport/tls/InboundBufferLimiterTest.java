@@ -126,6 +126,18 @@ class InboundBufferLimiterTest {
     }
 
     @Test
+    void onlyDataMayComeInLargeFrames() {
+        byte[] large = data(LargeFrames.BYTES);
+        assertThat(join(pass(channel(), PREFACE, large).toArray(byte[][]::new))).isEqualTo(join(PREFACE, large));
+
+        for (byte[] refused : List.of(data(LargeFrames.BYTES + 1), frame(1, 0, (16 << 10) + 1))) {
+            EmbeddedChannel channel = channel();
+            assertThat(pass(channel, PREFACE, refused)).containsExactly(PREFACE);
+            assertThat(channel.isOpen()).isFalse();
+        }
+    }
+
+    @Test
     void fewBytesOfAMessageDoNotKeepManyOthers() {
         EmbeddedChannel channel = channel();
         byte[] read = frame(0, 0, 9_000);
@@ -176,13 +188,6 @@ class InboundBufferLimiterTest {
         channel.flush();
         assertThat(kept.bytes()).isZero();
         var _ = channel.finishAndReleaseAll();
-    }
-
-    /** HTTP/2 ends the connection when it sees how long it is. */
-    @Test
-    void anImpossibleFrameIsNotGathered() {
-        byte[] begun = Arrays.copyOf(frame(0, 0, (1 << 24) - 1), 100);
-        assertThat(join(pass(channel(), PREFACE, begun).toArray(byte[][]::new))).endsWith(begun);
     }
 
     /** Else each long refusal stays in memory as long as the connection does. */
