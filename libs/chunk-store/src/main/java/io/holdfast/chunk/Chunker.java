@@ -19,12 +19,13 @@ import java.util.Objects;
  * {@code minBytes}. {@code GEAR[i]} is output number {@code i} of SplitMix64 with the seed {@code
  * 0x486f6c6466617374} ("Holdfast" in ASCII): these numbers are part of the stored format.
  *
- * <p>One buffer of twice {@code maxBytes} is all the memory it takes, and bytes are moved only when
- * a chunk straddles its end. Not thread-safe; reuse it for many files with {@link #reset}.
+ * <p>It reads little beyond a chunk's end: the bytes are then still in the processor's cache when they are sealed, and a program that
+ * writes the stream is drained evenly. Not thread-safe; reuse it for many files with {@link #reset}.
  */
 public final class Chunker {
     private static final long GEAR_SEED = 0x486f6c6466617374L;
     private static final int WINDOW_BYTES = 64;
+    private static final int READ_BYTES = 256 << 10;
     private static final long[] GEAR = buildGearTable();
 
     private final Chunking chunking;
@@ -43,7 +44,7 @@ public final class Chunker {
         int bits = Integer.numberOfTrailingZeros(chunking.averageBytes());
         this.strictMask = topBits(bits + chunking.normalization());
         this.looseMask = topBits(Math.max(1, bits - chunking.normalization()));
-        this.buffer = new byte[2 * chunking.maxBytes()];
+        this.buffer = new byte[chunking.maxBytes() + Math.min(chunking.maxBytes(), READ_BYTES)];
         this.in = Objects.requireNonNull(in);
     }
 
@@ -60,12 +61,13 @@ public final class Chunker {
     public boolean next() throws IOException {
         offset += length;
         length = 0;
-        while (true) {
-            int cut = findCut(buffer, offset, bufferedBytes - offset, endOfStream);
+        for (int searched = 0; ; ) {
+            int cut = findCut(buffer, offset, searched, bufferedBytes - offset, endOfStream);
             if (cut >= 0) {
                 length = cut;
                 return cut > 0;
             }
+            searched = bufferedBytes - offset - 1;
             fill();
         }
     }
@@ -80,7 +82,7 @@ public final class Chunker {
             return next();
         }
         offset += length;
-        if (bufferedBytes - offset < storedLength && !endOfStream) {
+        while (bufferedBytes - offset < Math.min(storedLength, buffer.length) && !endOfStream) {
             fill();
         }
         length = Math.min(storedLength, bufferedBytes - offset);
@@ -102,16 +104,20 @@ public final class Chunker {
         return length;
     }
 
-    /** Length of the chunk that begins at {@code from}, or -1 when more bytes are needed to tell. */
-    private int findCut(byte[] bytes, int from, int available, boolean atEnd) {
+    /**
+     * Length of the chunk that begins at {@code from}, or -1 when more bytes are needed to tell.
+     *
+     * @param searched how many of its bytes are known to have no cut
+     */
+    private int findCut(byte[] bytes, int from, int searched, int available, boolean atEnd) {
         int min = chunking.minBytes();
         int limit = Math.min(available, chunking.maxBytes());
         if (available <= min) {
             return atEnd ? available : -1;
         }
         long value = 0;
-        int i = from + min - WINDOW_BYTES;
-        int firstCut = from + min - 1;
+        int firstCut = from + Math.max(min - 1, searched);
+        int i = firstCut + 1 - WINDOW_BYTES;
         while (i < firstCut) {
             value = (value << 1) + GEAR[bytes[i++] & 0xff];
         }
@@ -140,8 +146,9 @@ public final class Chunker {
             bufferedBytes -= offset;
             offset = 0;
         }
-        while (bufferedBytes < buffer.length) {
-            int read = in.read(buffer, bufferedBytes, buffer.length - bufferedBytes);
+
+        for (int end = Math.min(bufferedBytes + READ_BYTES, buffer.length); bufferedBytes < end; ) {
+            int read = in.read(buffer, bufferedBytes, end - bufferedBytes);
             if (read < 0) {
                 endOfStream = true;
                 return;

@@ -56,6 +56,16 @@ class ChunkerTest {
     }
 
     @Test
+    void readsLittleBeyondAChunk() throws Exception {
+        ByteArrayInputStream in = new ByteArrayInputStream(Samples.bytes(5, 16 << 20));
+        Chunker chunker = new Chunker(Chunking.DEFAULT, in);
+        for (int left = in.available(); chunker.next(); ) {
+            left -= chunker.length();
+            assertThat(left - in.available()).isBetween(0, 256 << 10);
+        }
+    }
+
+    @Test
     void handlesEmptyAndTinyStreams() throws Exception {
         assertThat(lengths(SMALL, new byte[0])).isEmpty();
         assertThat(lengths(SMALL, new byte[1])).containsExactly(1);
