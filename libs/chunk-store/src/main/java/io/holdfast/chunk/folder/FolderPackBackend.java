@@ -23,6 +23,7 @@ final class FolderPackBackend implements PackBackend {
     private final DiskIo disk;
     private final PooledPackReader readers;
     private final ManifestNodeReadAhead nodeReadAhead;
+    private final DirectPackReader direct = new DirectPackReader();
     private final PackCacheTrimmer trimmer = new PackCacheTrimmer();
 
     /** Does no I/O; the folder need not exist. */
@@ -106,6 +107,10 @@ final class FolderPackBackend implements PackBackend {
 
     @Override
     public void read(ChunkIndex.Located at, byte[] record, byte[] frame) throws IOException {
+        if (at.kind() == FrameKind.DATA
+                && direct.tryRead(packFile(at.pack()), at.offset() - record.length, record, frame)) {
+            return;
+        }
         ManifestNodeReadAhead.Packs from = at.kind() == FrameKind.NODE ? nodeReadAhead::read : readers::read;
         from.read(at.pack(), at.offset() - record.length, record);
         from.read(at.pack(), at.offset(), frame);

@@ -21,7 +21,7 @@ import java.util.Optional;
  */
 final class PackCacheTrimmer {
     /** Smaller frames include the manifests, which a commit reads again. */
-    private static final int MIN_FRAME_BYTES = 128 << 10;
+    static final int MIN_FRAME_BYTES = 128 << 10;
 
     /** The newest bytes stay, since replication reads them next. */
     private static final long KEPT_BYTES = 64 << 20;

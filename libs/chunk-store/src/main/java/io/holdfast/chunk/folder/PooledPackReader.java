@@ -19,6 +19,9 @@ import java.util.Map;
 final class PooledPackReader implements Closeable {
     private static final int MAX_OPEN_FILES = 128;
 
+    /** The JDK reads through a native buffer of this size, which each thread keeps, and which should fit the processor's cache. */
+    private static final int READ_BYTES = 256 << 10;
+
     private final Path packsFolder;
     private final Map<Integer, FileChannel> channelsByPack = new LinkedHashMap<>(16, 0.75f, true);
     private boolean closed;
@@ -53,9 +56,10 @@ final class PooledPackReader implements Closeable {
     }
 
     private static void readFully(FileChannel channel, long offset, ByteBuffer target) throws IOException {
-        while (target.hasRemaining()) {
+        while (target.position() < target.capacity()) {
+            target.limit(Math.min(target.capacity(), target.position() + READ_BYTES));
             if (channel.read(target, offset + target.position()) < 0) {
-                throw new EOFException("ends before byte " + (offset + target.limit()));
+                throw new EOFException("ends before byte " + (offset + target.capacity()));
             }
         }
     }
