@@ -8,6 +8,7 @@ import io.holdfast.node.api.ErrorView;
 import io.holdfast.node.api.HealthView;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Origin;
+import io.holdfast.node.api.PieceApi.FrameList;
 import io.holdfast.node.api.PortalApi;
 import io.holdfast.node.api.RestRoute;
 import io.holdfast.node.api.Route;
@@ -118,6 +119,9 @@ public final class RestClient {
             return health(timeout);
         }
         RouteCall call = RouteCall.of(route, args == null ? null : args[0]);
+        if (method.getReturnType() == FrameList.class) {
+            return frames(call.path(), timeout);
+        }
         Type type = route.returnsText() ? STRING_LIST.getType() : method.getGenericReturnType();
         Object response = route.isRead()
                 ? read(call.path(), timeout, type)
@@ -140,9 +144,25 @@ public final class RestClient {
         HttpResponse<String> response =
                 send(newRequest("/health", timeout).GET().build(), false);
         if (response.statusCode() != 200 && response.statusCode() != 503) {
-            throw toException(response, false);
+            throw toException(response.statusCode(), response.body(), false);
         }
-        return (HealthView) parse(response, false, HealthView.class);
+        return (HealthView) parse(response.body(), false, HealthView.class);
+    }
+
+    /** Asks for bytes: base64 and gzip would take several times as long as decrypting the frames. */
+    private Object frames(String path, Duration timeout) {
+        HttpRequest request = newRequest(path, timeout)
+                .setHeader("Accept", "application/json, " + FrameList.BINARY)
+                .build();
+        HttpResponse<byte[]> response = send(request, false, HttpResponse.BodyHandlers.ofByteArray());
+        if (response.headers().allValues("Content-Type").contains(FrameList.BINARY)) {
+            return FrameList.of(response.body());
+        }
+        String text = new String(response.body(), StandardCharsets.UTF_8);
+        if (response.statusCode() != 200) {
+            throw toException(response.statusCode(), text, false);
+        }
+        return parse(text, false, FrameList.class);
     }
 
     private Object read(String path, Duration timeout, Type type) {
@@ -154,9 +174,9 @@ public final class RestClient {
         }
         HttpResponse<String> response = send(request.build(), false);
         if (response.statusCode() / 100 != 2) {
-            throw toException(response, false);
+            throw toException(response.statusCode(), response.body(), false);
         }
-        return parse(response, false, type);
+        return parse(response.body(), false, type);
     }
 
     private Object write(String method, String path, @Nullable Object body, Duration timeout, Type type) {
@@ -177,9 +197,9 @@ public final class RestClient {
             SentOn.answered();
         }
         if (response.statusCode() / 100 != 2) {
-            throw toException(response, true);
+            throw toException(response.statusCode(), response.body(), true);
         }
-        return parse(response, true, type);
+        return parse(response.body(), true, type);
     }
 
     /**
@@ -241,14 +261,17 @@ public final class RestClient {
     }
 
     private HttpResponse<String> send(HttpRequest request, boolean write) {
+        return send(
+                request,
+                write,
+                request.headers().firstValue("Accept-Encoding").isPresent()
+                        ? RestClient::decompressingSubscriber
+                        : HttpResponse.BodyHandlers.ofString());
+    }
+
+    private <T> HttpResponse<T> send(HttpRequest request, boolean write, HttpResponse.BodyHandler<T> body) {
         try {
-            return http.send(
-                    request,
-                    HttpResponse.BodyHandlers.limiting(
-                            request.headers().firstValue("Accept-Encoding").isPresent()
-                                    ? RestClient::decompressingSubscriber
-                                    : HttpResponse.BodyHandlers.ofString(),
-                            maxResponseBytes));
+            return http.send(request, HttpResponse.BodyHandlers.limiting(body, maxResponseBytes));
         } catch (ConnectException | HttpConnectTimeoutException e) {
             String reason = e.getMessage() == null ? "connection refused" : e.getMessage();
             throw apiError(
@@ -311,9 +334,9 @@ public final class RestClient {
         return new ApiException(kind, message, next, null, null, cause);
     }
 
-    private Object parse(HttpResponse<String> response, boolean write, Type type) {
+    private Object parse(String body, boolean write, Type type) {
         try {
-            return ApiJson.read(response.body(), type);
+            return ApiJson.read(body, type);
         } catch (JsonProcessingException e) {
             throw apiError(
                     write ? ApiException.Kind.UNKNOWN : ApiException.Kind.FAILED,
@@ -323,15 +346,15 @@ public final class RestClient {
         }
     }
 
-    private ApiException toException(HttpResponse<String> response, boolean write) {
+    private ApiException toException(int status, String body, boolean write) {
         try {
-            ErrorView view = (ErrorView) ApiJson.read(response.body(), ErrorView.class);
+            ErrorView view = (ErrorView) ApiJson.read(body, ErrorView.class);
             return new ApiException(view, null);
         } catch (JsonProcessingException | RuntimeException e) {
-            boolean certain = !write || response.statusCode() < 500;
+            boolean certain = !write || status < 500;
             return apiError(
                     certain ? ApiException.Kind.FAILED : ApiException.Kind.UNKNOWN,
-                    "Node %s answered HTTP %s without a reason.".formatted(node, response.statusCode()),
+                    "Node %s answered HTTP %s without a reason.".formatted(node, status),
                     "See that node's log.",
                     e);
         }

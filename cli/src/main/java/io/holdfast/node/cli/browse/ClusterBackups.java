@@ -27,6 +27,9 @@ import org.jspecify.annotations.Nullable;
 final class ClusterBackups implements BackupSource {
     private final ClusterClient cluster;
 
+    /** Of the last response. */
+    private int averageFrameBytes = 1;
+
     /** @param cluster closed when this source is closed */
     ClusterBackups(ClusterClient cluster) {
         this.cluster = cluster;
@@ -61,22 +64,27 @@ final class ClusterBackups implements BackupSource {
     public FrameSource frames(PieceView backup) {
         return (ids, sink) -> {
             for (int done = 0; done < ids.size(); ) {
-                List<ChunkId> some = ids.subList(done, Math.min(ids.size(), done + PieceApi.FrameRequest.MOST));
-                for (String frame : fetch(backup, some)) {
-                    sink.accept(ids.get(done++), Base64.getDecoder().decode(frame));
+                for (byte[] frame : fetchFirst(backup, ids.subList(done, ids.size()))) {
+                    sink.accept(ids.get(done++), frame);
                 }
             }
         };
     }
 
-    private synchronized List<String> fetch(PieceView backup, List<ChunkId> ids) throws StoreException {
+    /** Asks for about as many frames as fit a response, since the node reads the others in vain. */
+    private synchronized List<byte[]> fetchFirst(PieceView backup, List<ChunkId> ids) throws StoreException {
+        int count = Math.min(
+                ids.size(),
+                Math.clamp(PieceApi.FrameList.FULL_BYTES / averageFrameBytes, 1, PieceApi.FrameRequest.MOST));
         PieceApi.FrameRequest request = new PieceApi.FrameRequest(
-                backup.piece(), ids.stream().map(ChunkId::toString).collect(Collectors.joining(",")));
+                backup.piece(), ids.stream().limit(count).map(ChunkId::toString).collect(Collectors.joining(",")));
         PieceApi.FrameList answer = cluster.poll(api -> api.frames(request));
-        if (answer.frames().isEmpty() || answer.frames().size() > ids.size()) {
+        List<byte[]> frames = answer.frames();
+        if (frames.isEmpty() || frames.size() > count) {
             throw new StoreException.Missing(String.valueOf(answer.damage()));
         }
-        return answer.frames();
+        averageFrameBytes = 1 + frames.stream().mapToInt(frame -> frame.length).sum() / frames.size();
+        return frames;
     }
 
     @Override

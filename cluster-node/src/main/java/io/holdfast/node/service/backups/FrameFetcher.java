@@ -22,7 +22,6 @@ import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
@@ -40,8 +39,6 @@ import org.slf4j.LoggerFactory;
  * backup. Sessions are kept for a while, because a new one may have to walk the whole manifest. Thread-safe.
  */
 final class FrameFetcher {
-    /** A response ends with the frame that takes it past this size. */
-    private static final int RESPONSE_BYTES = 4 << 20;
 
     private static final Pattern ID_LIST_PATTERN =
             Pattern.compile("[0-9a-f]{64}(,[0-9a-f]{64}){0," + (PieceApi.FrameRequest.MOST - 1) + "}");
@@ -146,7 +143,7 @@ final class FrameFetcher {
     }
 
     private static PieceApi.FrameList read(Session session, List<ChunkId> ids) throws RemoteException {
-        List<String> frames = new ArrayList<>();
+        List<byte[]> frames = new ArrayList<>();
         AtomicInteger bytes = new AtomicInteger();
         try {
             session.storage().read(session.handle(), ids, (id, frame) -> {
@@ -155,8 +152,8 @@ final class FrameFetcher {
                 if (Frame.parse(frame, 0, frame.length).kind() == FrameKind.PIECE) {
                     throw new StoreException.Missing("Frame " + id + " is the header of a backup");
                 }
-                frames.add(Base64.getEncoder().encodeToString(frame));
-                if (bytes.addAndGet(frame.length) >= RESPONSE_BYTES) {
+                frames.add(frame);
+                if (bytes.addAndGet(frame.length) >= PieceApi.FrameList.FULL_BYTES) {
                     throw new LimitReached();
                 }
             });

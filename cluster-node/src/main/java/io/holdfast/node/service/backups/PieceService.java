@@ -1,5 +1,7 @@
 package io.holdfast.node.service.backups;
 
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
 import com.google.protobuf.ByteString;
 import io.grpc.Context;
 import io.grpc.StatusRuntimeException;
@@ -61,6 +63,12 @@ public final class PieceService implements PieceApi, CatalogApi {
     private final DrProtectionRecorder protectionRecorder;
     private final StatusService status;
     private final FrameFetcher frameFetcher;
+
+    /** A command asks for frames a hundred times a second, and the catalog's answer would cost as much as they do. */
+    private final Cache<UUID, CatalogRow> rowsBeingRead = CacheBuilder.newBuilder()
+            .maximumSize(16)
+            .expireAfterWrite(Duration.ofSeconds(2))
+            .build();
 
     /** @param clusterState throws until this node has the state */
     public PieceService(
@@ -148,7 +156,11 @@ public final class PieceService implements PieceApi, CatalogApi {
     public FrameList frames(FrameRequest request) {
         List<ChunkId> ids = FrameFetcher.parseIds(request.ids());
         StateQueries queries = clusterState.get();
-        CatalogRow row = catalogRow(queries, request.piece());
+        CatalogRow row = rowsBeingRead.getIfPresent(request.piece());
+        if (row == null) {
+            row = catalogRow(queries, request.piece());
+            rowsBeingRead.put(request.piece(), row);
+        }
         Endpoint storage = JobPlanner.physicalInput(queries, row).endpoint();
         try {
             return frameFetcher.fetch(storage, row.header(), ids);

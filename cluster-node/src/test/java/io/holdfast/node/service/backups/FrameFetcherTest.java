@@ -12,7 +12,6 @@ import io.holdfast.node.state.TestCluster;
 import io.holdfast.standard.Chunking;
 import io.holdfast.standard.Endpoint;
 import java.nio.file.Path;
-import java.util.Base64;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -42,7 +41,6 @@ class FrameFetcherTest {
             assertThat(fetcher.fetch(
                                     storage, header.id(), List.of(inner.header().root(), header.root()))
                             .frames())
-                    .map(Base64.getDecoder()::decode)
                     .containsExactly(inner.node(), root.frame());
             for (ChunkId hidden : List.of(other.header().root(), header.id())) {
                 PieceApi.FrameList answer = fetcher.fetch(storage, header.id(), List.of(hidden));

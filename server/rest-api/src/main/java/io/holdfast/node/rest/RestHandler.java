@@ -7,6 +7,7 @@ import io.holdfast.node.api.HealthView;
 import io.holdfast.node.api.MetricsView;
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.Origin;
+import io.holdfast.node.api.PieceApi.FrameList;
 import io.holdfast.node.api.RestRoute;
 import io.micronaut.context.annotation.Executable;
 import io.micronaut.http.HttpRequest;
@@ -40,6 +41,11 @@ class RestHandler {
     HttpResponse<Object> json(HttpRequest<?> request) throws JsonSyntaxException {
         RestRoute route = RestRouter.routeOf(request).orElseThrow();
         Object result = call(route, request);
+        if (result instanceof FrameList list
+                && list.damage() == null
+                && request.accept().contains(MediaType.APPLICATION_OCTET_STREAM_TYPE)) {
+            return HttpResponse.<Object>ok(list.toBytes()).contentType(FrameList.BINARY);
+        }
         HttpStatus status =
                 result instanceof HealthView health && !health.status().equals("UP")
                         ? HttpStatus.SERVICE_UNAVAILABLE

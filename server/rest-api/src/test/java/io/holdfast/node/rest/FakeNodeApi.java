@@ -954,7 +954,11 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
 
     @Override
     public FrameList frames(FrameRequest request) {
-        throw ApiException.notFound("The fake node has no frames", "Ask another node");
+        if (!request.ids().startsWith("fake")) {
+            throw ApiException.notFound("The fake node has no frames", "Ask another node");
+        }
+        return new FrameList(
+                List.of(new byte[] {-5, -1}, new byte[] {3}), request.ids().equals("fake") ? null : "lost");
     }
 
     @Override

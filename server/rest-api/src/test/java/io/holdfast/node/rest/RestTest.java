@@ -12,6 +12,7 @@ import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Level;
 import io.holdfast.node.api.MoveView;
 import io.holdfast.node.api.NodeApi;
+import io.holdfast.node.api.PieceApi;
 import io.holdfast.node.api.ReconcileView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
@@ -130,6 +131,27 @@ class RestTest {
             assertThatThrownBy(() -> api.cancelJob(FakeNodeApi.JOB))
                     .hasMessageContaining("may or may not have been done");
             assertThat(received.get()).isEqualTo('P');
+        }
+    }
+
+    @Test
+    void framesTravelAsBytesUnlessJsonIsAskedForOrOneIsDamaged() throws Exception {
+        for (String ids : List.of("fake", "fake,damaged")) {
+            var request = new PieceApi.FrameRequest(FakeNodeApi.PIECE, ids);
+            assertThat(operator.frames(request)).usingRecursiveComparison().isEqualTo(NODE.frames(request));
+        }
+        assertThatThrownBy(() -> operator.frames(new PieceApi.FrameRequest(FakeNodeApi.PIECE, "other")))
+                .hasMessageContaining("has no frames");
+
+        String path = "/api/v1/pieces/" + FakeNodeApi.PIECE + "/frames?ids=fake";
+        assertThat(raw("GET", path, "").body()).isEqualTo("{\"frames\":[\"+/8=\",\"Aw==\"]}");
+        try (HttpClient http = TlsIdentity.newHttpClient(PKI.of("operator", "ada"))) {
+            HttpRequest binary = HttpRequest.newBuilder(URI.create("https://127.0.0.1:" + server.port() + path))
+                    .header("Accept", "application/json, application/octet-stream")
+                    .build();
+            assertThat(http.send(binary, HttpResponse.BodyHandlers.ofByteArray())
+                            .body())
+                    .containsExactly(0, 0, 0, 2, -5, -1, 0, 0, 0, 1, 3);
         }
     }
 
