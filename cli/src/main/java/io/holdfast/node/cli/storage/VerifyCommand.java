@@ -38,7 +38,7 @@ import picocli.CommandLine.Option;
             "         holdfast verify --piece 0192f3c1-..."
         })
 public final class VerifyCommand extends ApiCommand {
-    private static final long POLL_MILLIS = 500;
+
     private static final long IDLE_TIMEOUT_NANOS = 30_000_000_000L;
     private static final int MAX_BACKUPS_LISTED = 20;
 
@@ -57,7 +57,8 @@ public final class VerifyCommand extends ApiCommand {
                 JobCommandSupport.newId(), piece == null ? null : piece.resolveBackup(cluster), heal);
         VerificationView view = new VerificationView(List.of());
         try (CommandOutput.Progress progress = output.progress()) {
-            long lastActivity = System.nanoTime();
+            long began = System.nanoTime();
+            long lastActivity = began;
             while (System.nanoTime() - lastActivity < IDLE_TIMEOUT_NANOS) {
                 try {
                     VerificationView now = cluster.write(api -> api.verify(request));
@@ -76,7 +77,7 @@ public final class VerifyCommand extends ApiCommand {
                         throw e;
                     }
                 }
-                Thread.sleep(POLL_MILLIS);
+                JobCommandSupport.sleepBeforePoll(began);
             }
         }
         output.result(view, format(view, heal));
