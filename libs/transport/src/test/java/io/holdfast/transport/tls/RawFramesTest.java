@@ -332,7 +332,9 @@ class RawFramesTest {
             for (int call = 3; call < 80; call += 2) {
                 out.write(read(call));
                 await(answered);
-                out.write(window(call, Integer.MAX_VALUE)); // a fault, which ends the call
+                // A fault, which ends the call. One is none if the line had room for the call's first window.
+                out.write(window(call, Integer.MAX_VALUE));
+                out.write(window(call, Integer.MAX_VALUE));
                 await(cancelled);
             }
             assertThat(directBytes() - before).isLessThan(100_000_000);
