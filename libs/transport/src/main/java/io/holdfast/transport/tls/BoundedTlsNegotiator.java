@@ -1,16 +1,12 @@
 package io.holdfast.transport.tls;
 
-import io.grpc.netty.shaded.io.grpc.netty.GrpcHttp2ConnectionHandler;
 import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiator.ProtocolNegotiator;
 import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiators;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
-import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
-import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Connection;
 import io.grpc.netty.shaded.io.netty.handler.ssl.OpenSsl;
 import io.grpc.netty.shaded.io.netty.handler.ssl.SslContext;
-import io.grpc.netty.shaded.io.netty.util.AsciiString;
 import io.grpc.netty.shaded.io.netty.util.concurrent.ScheduledFuture;
 import java.util.Map;
 import java.util.Queue;
@@ -22,20 +18,12 @@ import java.util.function.BiFunction;
 import javax.net.ssl.SSLSession;
 import org.slf4j.LoggerFactory;
 
-/** gRPC's TLS negotiator with per-peer limits added. It is gRPC's only hook this early in a connection. */
-final class BoundedTlsNegotiator implements ProtocolNegotiator {
+/** Makes gRPC's TLS negotiators with per-peer limits added. */
+final class BoundedTlsNegotiator {
     private static final RefusalLogger REFUSAL_LOG =
             new RefusalLogger(LoggerFactory.getLogger(BoundedTlsNegotiator.class), System::nanoTime);
 
-    private final ProtocolNegotiator delegate;
-    private final BiFunction<Channel, Http2Connection, HandshakeMeteringHandler> onConnect;
-
-    /** @param onConnect called for each new connection, before its handshake */
-    private BoundedTlsNegotiator(
-            ProtocolNegotiator delegate, BiFunction<Channel, Http2Connection, HandshakeMeteringHandler> onConnect) {
-        this.delegate = delegate;
-        this.onConnect = onConnect;
-    }
+    private BoundedTlsNegotiator() {}
 
     /** Each agent's memory use, across all ports of this process. */
     private static final Map<PeerIdentity, InboundBufferLimiter.PeerUsage> USAGE_BY_AGENT = new ConcurrentHashMap<>();
@@ -53,8 +41,8 @@ final class BoundedTlsNegotiator implements ProtocolNegotiator {
      * @param peerCheck rejects expired and revoked certificates; such peers get an error and are then disconnected
      * @param roles the roles that may call some service of this server; other peers are rejected likewise
      */
-    static BoundedTlsNegotiator forServer(SslContext context, PeerCheck peerCheck, Set<String> roles) {
-        return new BoundedTlsNegotiator(InternalProtocolNegotiators.serverTls(context), (channel, http) -> {
+    static ProtocolNegotiator forServer(SslContext context, PeerCheck peerCheck, Set<String> roles) {
+        return metering(InternalProtocolNegotiators.serverTls(context), (channel, http) -> {
             var connection = channel.attr(ServerEventLoops.CONNECTION).get();
             return new HandshakeMeteringHandler(new HandshakeCostLimiter(connection), session -> {
                 PeerIdentity peer = PeerIdentity.of(session);
@@ -132,10 +120,10 @@ final class BoundedTlsNegotiator implements ProtocolNegotiator {
      *
      * @param agent the agent's name in log messages
      */
-    static BoundedTlsNegotiator forAgentClient(String agent, SslContext context) {
+    static ProtocolNegotiator forAgentClient(String agent, SslContext context) {
         InboundBufferLimiter.PeerUsage usage = new InboundBufferLimiter.PeerUsage();
         Queue<Channel> open = new ConcurrentLinkedQueue<>();
-        return new BoundedTlsNegotiator(
+        return metering(
                 InternalProtocolNegotiators.tls(context, null, null),
                 (channel, http) -> new HandshakeMeteringHandler(new HandshakeCostLimiter(null), _ -> {
                     limitConnections(agent, open, channel);
@@ -158,25 +146,10 @@ final class BoundedTlsNegotiator implements ProtocolNegotiator {
         }
     }
 
-    @Override
-    public AsciiString scheme() {
-        return delegate.scheme();
-    }
-
-    @Override
-    public ChannelHandler newHandler(GrpcHttp2ConnectionHandler http) {
-        ChannelHandler negotiation = delegate.newHandler(http);
-        return new ChannelInboundHandlerAdapter() {
-            @Override
-            public void handlerAdded(ChannelHandlerContext context) {
-                context.pipeline().addFirst(onConnect.apply(context.channel(), http.connection()));
-                context.pipeline().replace(this, null, negotiation);
-            }
-        };
-    }
-
-    @Override
-    public void close() {
-        delegate.close();
+    /** @param onConnect called for each new connection, before its handshake */
+    private static ProtocolNegotiator metering(
+            ProtocolNegotiator tls, BiFunction<Channel, Http2Connection, HandshakeMeteringHandler> onConnect) {
+        return new PreparingNegotiator(
+                tls, (channel, http) -> channel.pipeline().addFirst(onConnect.apply(channel, http.connection())));
     }
 }

@@ -183,7 +183,7 @@ public final class GrpcTls {
                 .fallbackHandlerRegistry(new UnknownMethods())
                 .addTransportFilter(PeerAuthInterceptor.verifyingFilter(tls, enrolled));
         if (callers.contains(PeerIdentity.STORAGE_ROLE)) {
-            builder.initialFlowControlWindow(WINDOW_BYTES).protocolNegotiator(new LargeFrames(negotiator));
+            builder.initialFlowControlWindow(WINDOW_BYTES).protocolNegotiator(LargeFrames.addTo(negotiator));
         }
         for (InetSocketAddress address : addresses.subList(1, addresses.size())) {
             builder.addListenAddress(address);
@@ -271,7 +271,7 @@ public final class GrpcTls {
         if (roles.contains(PeerIdentity.STORAGE_ROLE)) {
             builder.initialFlowControlWindow(WINDOW_BYTES);
             InternalNettyChannelBuilder.setProtocolNegotiatorFactory(
-                    builder, () -> new LargeFrames(InternalProtocolNegotiators.tls(context, null, null)));
+                    builder, () -> LargeFrames.addTo(InternalProtocolNegotiators.tls(context, null, null)));
         }
         if (agent) {
             tls.agentProxy().ifPresent(builder::proxyDetector);

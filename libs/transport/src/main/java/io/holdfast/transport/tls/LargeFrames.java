@@ -5,46 +5,40 @@ import io.grpc.netty.shaded.io.grpc.netty.InternalProtocolNegotiator.ProtocolNeg
 import io.grpc.netty.shaded.io.netty.buffer.ByteBuf;
 import io.grpc.netty.shaded.io.netty.channel.AdaptiveRecvByteBufAllocator;
 import io.grpc.netty.shaded.io.netty.channel.Channel;
-import io.grpc.netty.shaded.io.netty.channel.ChannelHandler;
 import io.grpc.netty.shaded.io.netty.channel.ChannelHandlerContext;
-import io.grpc.netty.shaded.io.netty.channel.ChannelInboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.grpc.netty.shaded.io.netty.channel.ChannelPromise;
 import io.grpc.netty.shaded.io.netty.channel.WriteBufferWaterMark;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2ConnectionAdapter;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Settings;
 import io.grpc.netty.shaded.io.netty.handler.codec.http2.Http2Stream;
-import io.grpc.netty.shaded.io.netty.util.AsciiString;
 
 /**
  * Lets the connections of a storage carry HTTP/2 frames of {@value #BYTES} bytes. At the usual 16 KiB, handling the frames costs more
  * than encrypting them. gRPC has no option for this, so the size is announced with a connection's first call.
  */
-record LargeFrames(ProtocolNegotiator delegate) implements ProtocolNegotiator {
+final class LargeFrames {
     static final int BYTES = 256 << 10;
 
-    @Override
-    public ChannelHandler newHandler(GrpcHttp2ConnectionHandler http) {
-        ChannelHandler negotiation = delegate.newHandler(http);
-        return new ChannelInboundHandlerAdapter() {
-            @Override
-            public void handlerAdded(ChannelHandlerContext context) {
-                Channel channel = context.channel();
-                channel.config().setRecvByteBufAllocator(new AdaptiveRecvByteBufAllocator(64, 2048, BYTES));
-                http.connection().addListener(new Http2ConnectionAdapter() {
-                    private boolean isAnnounced;
+    private LargeFrames() {}
 
-                    @Override
-                    public void onStreamActive(Http2Stream stream) {
-                        if (!isAnnounced) {
-                            isAnnounced = true;
-                            channel.eventLoop().execute(() -> announce(channel, http));
-                        }
-                    }
-                });
-                context.pipeline().replace(this, null, negotiation);
+    static ProtocolNegotiator addTo(ProtocolNegotiator negotiator) {
+        return new PreparingNegotiator(negotiator, LargeFrames::prepare);
+    }
+
+    private static void prepare(Channel channel, GrpcHttp2ConnectionHandler http) {
+        channel.config().setRecvByteBufAllocator(new AdaptiveRecvByteBufAllocator(64, 2048, BYTES));
+        http.connection().addListener(new Http2ConnectionAdapter() {
+            private boolean isAnnounced;
+
+            @Override
+            public void onStreamActive(Http2Stream stream) {
+                if (!isAnnounced) {
+                    isAnnounced = true;
+                    channel.eventLoop().execute(() -> announce(channel, http));
+                }
             }
-        };
+        });
     }
 
     private static void announce(Channel channel, GrpcHttp2ConnectionHandler http) {
@@ -82,15 +76,5 @@ record LargeFrames(ProtocolNegotiator delegate) implements ProtocolNegotiator {
             sentBytes += message instanceof ByteBuf bytes ? bytes.readableBytes() : 0;
             var _ = context.write(message, promise);
         }
-    }
-
-    @Override
-    public AsciiString scheme() {
-        return delegate.scheme();
-    }
-
-    @Override
-    public void close() {
-        delegate.close();
     }
 }

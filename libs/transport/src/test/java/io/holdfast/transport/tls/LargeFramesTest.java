@@ -17,7 +17,7 @@ class LargeFramesTest {
     @Test
     void theFirstCallAnnouncesThem() throws Exception {
         Server server = NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
-                .protocolNegotiator(new LargeFrames(InternalProtocolNegotiators.serverPlaintext()))
+                .protocolNegotiator(LargeFrames.addTo(InternalProtocolNegotiators.serverPlaintext()))
                 .build()
                 .start();
         try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.getPort())) {
