@@ -21,20 +21,13 @@ import org.jspecify.annotations.Nullable;
 /** The OpenAPI schemas of the API's types. Records and enums are collected as components, and referred to by name. */
 final class OpenApiSchemas {
     private static final Map<Class<?>, Map<String, String>> SCALARS = Map.of(
-            String.class,
-            Map.of("type", "string"),
-            byte[].class,
-            Map.of("type", "string", "format", "byte"),
-            UUID.class,
-            Map.of("type", "string", "format", "uuid"),
-            Boolean.class,
-            Map.of("type", "boolean"),
-            Integer.class,
-            Map.of("type", "integer", "format", "int32"),
-            Long.class,
-            Map.of("type", "integer", "format", "int64"),
-            Double.class,
-            Map.of("type", "number", "format", "double"));
+            String.class, Map.of("type", "string"),
+            byte[].class, Map.of("type", "string", "format", "byte"),
+            UUID.class, Map.of("type", "string", "format", "uuid"),
+            Boolean.class, Map.of("type", "boolean"),
+            Integer.class, Map.of("type", "integer", "format", "int32"),
+            Long.class, Map.of("type", "integer", "format", "int64"),
+            Double.class, Map.of("type", "number", "format", "double"));
 
     private final ObjectMapper mapper;
     private final Map<String, JsonNode> components = new TreeMap<>();
