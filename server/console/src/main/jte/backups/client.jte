@@ -61,7 +61,7 @@
         <thead><tr><th>Backed up</th><th class="p3">Kind</th><th class="num p2">Size</th><th>Where</th><th class="p2">Kept until</th><th><span class="sr">Actions</span></th></tr></thead>
         <tbody>
         @for(var point : points.subList(0, Math.min(points.size(), model.maxBackupsShown())))
-          <tr><td>@template.kit.time(visit, point.backupTime())@if(!point.lacks().isEmpty())<small class="bad">lacks ${JobLabels.abbreviate(String.join(", ", point.lacks()))}</small>@elseif(io.holdfast.standard.WalSource.isType(point.type()))<small class="soft">${model.walRange(point)}</small>@elseif(point.optional().containsKey("partial"))<small class="soft">some sources only</small>@endif
+          <tr><td>@template.kit.time(visit, point.backupTime())@if(!point.lacks().isEmpty())<small class="bad">lacks ${JobLabels.abbreviate(String.join(", ", point.lacks()))}</small>@elseif(io.holdfast.standard.Continuous.isType(point.type()))<small class="soft">${model.walRange(point)}</small>@elseif(point.optional().containsKey("partial"))<small class="soft">some sources only</small>@endif
               <small class="${point.facts().label().isWarning() ? "bad" : "soft"}">${point.facts().labelWords()}<span class="soft path"> · ${point.facts().machineName()}</span></small>
               <small class="soft">${model.changeSummary(point)}</small></td>
             <td class="p3">${point.type().replace("files/", "")}</td><td class="num p2">${Sizes.of(point.sizeBytes())}</td>

@@ -104,8 +104,10 @@ public record CatalogRecord(
                 IMPORT_SERIES, optional.getOrDefault(SOURCES, dataPiece.equals("/") ? piece.toString() : dataPiece));
     }
 
+    /** A continuous backup is never of the same series as a scheduled one. */
     public boolean hasSameSources(CatalogRecord other) {
-        return dataPiece.equals(other.dataPiece)
+        return Continuous.isOf(this) == Continuous.isOf(other)
+                && dataPiece.equals(other.dataPiece)
                 && optional.getOrDefault(SOURCES, "").equals(other.optional.getOrDefault(SOURCES, ""));
     }
 
@@ -115,8 +117,8 @@ public record CatalogRecord(
      * @throws FormatException if it is malformed
      */
     public Duration lock() {
-        String logLock = optional.get(WalSource.LOCK);
+        String logLock = optional.get(Continuous.LOCK);
         return PolicyResource.lock(
-                logLock != null && WalSource.isLockable(this) ? Map.of(PolicyResource.LOCK, logLock) : optional);
+                logLock != null && Continuous.isLockable(this) ? Map.of(PolicyResource.LOCK, logLock) : optional);
     }
 }

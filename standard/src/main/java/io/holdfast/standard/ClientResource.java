@@ -33,6 +33,7 @@ import java.util.stream.Stream;
  * @param awayLimit how long a roaming client may be without a good backup before that is reported
  * @param shipWal whether the WAL of its {@code pgbase} sources is shipped continuously
  * @param warm whether its stand-in follows its backups
+ * @param continuous whether each source that can be is protected continuously
  */
 public record ClientResource(
         String name,
@@ -50,8 +51,14 @@ public record ClientResource(
         boolean roaming,
         Duration awayLimit,
         boolean shipWal,
-        boolean warm) {
+        boolean warm,
+        boolean continuous) {
     public static final String WARM_KEY = "warm";
+
+    public static final String CONTINUOUS_KEY = "continuous";
+
+    /** Each has a job and a session of its own, and a storage gives a client 32 sessions or more. */
+    public static final int MAX_CONTINUOUS_SOURCES = 24;
 
     /** How long a roaming client may be away before it is reported, unless it says otherwise. */
     public static final Duration DEFAULT_AWAY_LIMIT = Duration.ofDays(7);
@@ -138,6 +145,14 @@ public record ClientResource(
         if (shipWal && sources.stream().noneMatch(WalSource::isBase)) {
             throw new FormatException("client", name, "a source such as pgbase://main, or no shipWal");
         }
+        long followed = sources.stream().filter(Continuous::isPossible).count();
+        if (continuous && (followed == 0 || followed > MAX_CONTINUOUS_SOURCES || roaming)) {
+            throw new FormatException(
+                    "client",
+                    name,
+                    "1 to %d sources that are folders, pgbase://, mariadb://, mysql:// or libvirt://, and no --roaming; or no --continuous"
+                            .formatted(MAX_CONTINUOUS_SOURCES));
+        }
         if (warm && (drAddress.isEmpty() || device)) {
             throw new FormatException(
                     "client", name, "a stand-in (--dr-address) and sources other than settings, or no --warm");
@@ -197,11 +212,18 @@ public record ClientResource(
         return (isDevice() || roaming) && drAddress.isEmpty();
     }
 
-    /** Returns the {@link WalSource}s that are shipped continuously for this client. */
-    public List<String> walSources() {
-        return shipWal && !retired
-                ? sources.stream().filter(WalSource::isBase).map(WalSource::of).toList()
-                : List.of();
+    /** Returns the {@link #separateSources} that are protected continuously. One may be a {@link SourcePattern}. */
+    public List<String> continuousSources() {
+        return retired || !(continuous || shipWal)
+                ? List.of()
+                : separateSources().stream()
+                        .filter(continuous ? Continuous::isPossible : WalSource::isBase)
+                        .toList();
+    }
+
+    /** Returns the PostgreSQL servers whose WAL is shipped. */
+    public List<String> shippingServers() {
+        return continuousSources().stream().filter(WalSource::isBase).toList();
     }
 
     /** Returns the names of the agent methods that the sources require. */
@@ -318,7 +340,8 @@ public record ClientResource(
                         .map(text -> info.parse("awayLimit", text, TimeSpan::parse))
                         .orElse(DEFAULT_AWAY_LIMIT),
                 BackupRules.parseFlag(info, "shipWal"),
-                BackupRules.parseFlag(info, WARM_KEY));
+                BackupRules.parseFlag(info, WARM_KEY),
+                BackupRules.parseFlag(info, CONTINUOUS_KEY));
     }
 
     public Resource toResource(UUID id) {
@@ -347,6 +370,9 @@ public record ClientResource(
         }
         if (warm) {
             info.put(WARM_KEY, "true");
+        }
+        if (continuous) {
+            info.put(CONTINUOUS_KEY, "true");
         }
         rules.write(info);
         tag.ifPresent(text -> info.put(TagRule.FIELD, text));

@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 public enum JobKind {
     /** Backs up a client's current data. */
     BACKUP,
-    /** Ships a database's transaction log. Such a job runs almost continuously. */
-    LOG,
+    /** Follows one source for up to an hour; see {@link Continuous}. */
+    CONTINUOUS,
     /** Imports another program's backup, which says nothing about the client's present data. */
     IMPORT,
     /** Saves what a restore is about to replace; see {@link UndoCopy}. */
@@ -25,8 +25,8 @@ public enum JobKind {
     public static JobKind of(String kind, @Nullable String level) {
         return switch (kind) {
             case "backup" ->
-                WalSource.LEVEL.equals(level)
-                        ? LOG
+                Continuous.LEVEL.equals(level)
+                        ? CONTINUOUS
                         : IMPORT_LEVEL.equals(level) ? IMPORT : UndoCopy.LEVEL.equals(level) ? UNDO_COPY : BACKUP;
             case "restore" -> RESTORE;
             default -> UNKNOWN;
@@ -35,7 +35,7 @@ public enum JobKind {
 
     /** Whether the job adds a backup to a store. */
     public boolean writesBackup() {
-        return this == BACKUP || this == LOG || this == IMPORT || this == UNDO_COPY;
+        return this == BACKUP || this == CONTINUOUS || this == IMPORT || this == UNDO_COPY;
     }
 
     /** Whether the client's programs run before and after the job. */
@@ -45,11 +45,11 @@ public enum JobKind {
 
     /** Whether its backups get the policy's retention lock. */
     public boolean isLockable() {
-        return this == BACKUP || this == LOG || this == IMPORT;
+        return this == BACKUP || this == CONTINUOUS || this == IMPORT;
     }
 
     /** Whether the job counts towards its client's limit of concurrent jobs. */
     public boolean takesClientSlot() {
-        return this != LOG && this != UNDO_COPY;
+        return this != CONTINUOUS && this != UNDO_COPY;
     }
 }

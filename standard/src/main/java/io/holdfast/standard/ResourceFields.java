@@ -28,6 +28,7 @@ public final class ResourceFields {
                                             "group",
                                             TagRule.FIELD,
                                             ClientResource.WARM_KEY,
+                                            ClientResource.CONTINUOUS_KEY,
                                             "retired",
                                             "roaming",
                                             "awayLimit",

@@ -27,6 +27,7 @@ class ClientResourceTest {
                 false,
                 ClientResource.DEFAULT_AWAY_LIMIT,
                 false,
+                false,
                 false);
     }
 

@@ -153,6 +153,7 @@ class FormatsTest {
                                 false,
                                 ClientResource.DEFAULT_AWAY_LIMIT,
                                 false,
+                                false,
                                 false)
                         .toResource(ID, "North Africa", Map.of("rack", "7")),
                 ResourceInfo.newResource(ID, Resource.Type.ALERT, "ops", Map.of("via", "slack")),

@@ -44,6 +44,7 @@ class ResourceFieldsTest {
                             false,
                             ClientResource.DEFAULT_AWAY_LIMIT,
                             false,
+                            false,
                             false)
                     .toResource(ID),
             new GroupResource("daily", "nightly", "month", "disk").toResource(ID),

@@ -31,6 +31,7 @@ class SourceTest {
                 false,
                 ClientResource.DEFAULT_AWAY_LIMIT,
                 false,
+                false,
                 false);
     }
 

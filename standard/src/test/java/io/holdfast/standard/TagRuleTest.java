@@ -82,6 +82,7 @@ class TagRuleTest {
                 false,
                 ClientResource.DEFAULT_AWAY_LIMIT,
                 false,
+                false,
                 false);
     }
 }

@@ -159,6 +159,7 @@ class ConsoleStatesIT extends ConsoleFixture {
                     false,
                     ClientResource.DEFAULT_AWAY_LIMIT,
                     false,
+                    false,
                     false);
             UUID id = Uuid7.of(InstantSource.system().millis(), new Random(14));
             api.putResource(ResourceView.of(client.toResource(id), -1));

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.WarmCopyView;
-import io.holdfast.standard.WalSource;
+import io.holdfast.standard.Continuous;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -234,7 +234,7 @@ class PlanMistakesIT {
                 .as("the server that only the prepare hook starts is no failure, and WAL is shipped on")
                 .noneMatch(job -> job.state() == JobView.State.FAILED)
                 .anyMatch(job -> job.message().matches("(?s).*In isolation.*its stored WAL.*Only the WAL that.*"))
-                .anyMatch(job -> job.state() == JobView.State.OPEN && WalSource.LEVEL.equals(job.level()));
+                .anyMatch(job -> job.state() == JobView.State.OPEN && Continuous.LEVEL.equals(job.level()));
         webAtDr.sh(prepare);
         awaitNoLeftovers(webAtDr);
         assertThat(webAtDr.sh("mariadb -Ne 'SHOW DATABASES; SELECT user FROM mysql.user'"))

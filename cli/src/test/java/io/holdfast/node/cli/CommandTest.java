@@ -553,6 +553,7 @@ class CommandTest {
                                 false,
                                 ClientResource.DEFAULT_AWAY_LIMIT,
                                 false,
+                                false,
                                 false)
                         .toResource(FakeNodeApi.CLIENT),
                 1));

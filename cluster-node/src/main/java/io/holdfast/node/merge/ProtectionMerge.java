@@ -55,7 +55,7 @@ final class ProtectionMerge {
 
     /** An unfinished WAL job leaves checkpoints, which become a backup. */
     private static boolean mayHaveData(JobRecord job) {
-        return (job.row().isPresent() || job.isLogShipping()) && !job.isExpired();
+        return (job.row().isPresent() || job.isContinuous()) && !job.isExpired();
     }
 
     /** The state machine refuses a shorter lock, so the longer one of the two sites remains. */

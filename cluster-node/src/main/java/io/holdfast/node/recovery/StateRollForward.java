@@ -136,6 +136,7 @@ final class StateRollForward {
                                 false,
                                 ClientResource.DEFAULT_AWAY_LIMIT,
                                 false,
+                                false,
                                 false)
                         .toResource(row.client()),
                 StateCommand.MUST_NOT_EXIST));

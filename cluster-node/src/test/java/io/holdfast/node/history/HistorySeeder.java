@@ -212,6 +212,7 @@ public final class HistorySeeder {
                 false,
                 ClientResource.DEFAULT_AWAY_LIMIT,
                 false,
+                false,
                 false);
         put(client.toResource(id));
         ClientKeys keys = ClientKeys.create(

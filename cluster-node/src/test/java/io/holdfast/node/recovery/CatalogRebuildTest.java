@@ -20,8 +20,8 @@ import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.LogTail;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Uuid7;
-import io.holdfast.standard.WalSource;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -94,13 +94,13 @@ class CatalogRebuildTest {
                             JobPlanner.pieceIdFor(id)),
                     "backup",
                     TestCluster.CRIT,
-                    WalSource.LEVEL);
+                    Continuous.LEVEL);
             CatalogRecord row = JobPlanner.catalogRow(cluster.lookup(), open, 0, Map.of());
             Piece[] checkpoints = Stream.of(10, 30, 20)
                     .map(size -> RealSites.piece(
                             id,
                             new CatalogRecord(
-                                    WalSource.checkpointId(row.piece(), "root" + size),
+                                    Continuous.checkpointId(row.piece(), "root" + size),
                                     row.client(),
                                     row.clientName(),
                                     row.dataPiece(),

@@ -163,6 +163,7 @@ public final class StoredCluster implements AutoCloseable {
                                 false,
                                 ClientResource.DEFAULT_AWAY_LIMIT,
                                 false,
+                                false,
                                 false)
                         .toResource(id),
                 StateCommand.MUST_NOT_EXIST));

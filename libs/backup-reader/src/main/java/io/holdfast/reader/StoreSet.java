@@ -9,7 +9,7 @@ import io.holdfast.chunk.folder.BucketSettingsFile;
 import io.holdfast.chunk.folder.LegacyStoreDetector;
 import io.holdfast.chunk.folder.StoreReader;
 import io.holdfast.common.ErrorText;
-import io.holdfast.standard.WalSource;
+import io.holdfast.standard.Continuous;
 import io.holdfast.storage.client.FrameSink;
 import java.io.Closeable;
 import java.io.EOFException;
@@ -81,7 +81,7 @@ public final class StoreSet implements FrameSource, Closeable {
         }
         return found.values().stream()
                 .sorted(Comparator.comparingLong((PieceHeader h) -> h.record().backupTimeMicros())
-                        .thenComparing(PieceHeader::record, WalSource.BY_EXTENT)
+                        .thenComparing(PieceHeader::record, Continuous.BY_EXTENT)
                         .thenComparing(h -> h.record().piece())
                         .reversed())
                 .toList();

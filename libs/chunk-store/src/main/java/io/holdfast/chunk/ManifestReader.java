@@ -7,17 +7,21 @@ import com.google.protobuf.DiscardUnknownFieldsParser;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import com.google.protobuf.WireFormat;
+import io.holdfast.chunk.proto.v2.EarlierState;
 import io.holdfast.chunk.proto.v2.Entry;
 import io.holdfast.chunk.proto.v2.Node;
 import io.holdfast.chunk.proto.v2.NodeIndex;
 import io.holdfast.chunk.proto.v2.Omitted;
 import io.holdfast.chunk.proto.v2.Part;
+import io.holdfast.chunk.proto.v2.States;
 import io.holdfast.chunk.proto.v2.Xattr;
+import io.holdfast.standard.Coverage;
 import io.holdfast.standard.FormatException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.ref.SoftReference;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -168,6 +172,39 @@ public final class ManifestReader {
             throw corrupt(node, "it is no root: expected an empty name, not " + top);
         }
         return top;
+    }
+
+    /** Returns the root of the state that was current at a moment; empty if all states are later, or the piece has none. */
+    public Optional<Reference> stateAt(Reference newest, Instant moment) throws IOException {
+        Reference root = newest;
+        for (int step = 0; step <= Coverage.MAX_SECONDS; step++) {
+            Read read = readNode(root);
+            States states = read.body().getStates();
+            if (states.getSince() <= moment.getEpochSecond()) {
+                return Optional.of(root).filter(_ -> read.body().hasStates());
+            }
+            // The oldest state that is still too new, or else the one just before this one.
+            Optional<EarlierState> next = states.getEarlierList().stream()
+                    .filter(earlier -> earlier.getSince() > moment.getEpochSecond())
+                    .findFirst()
+                    .or(() -> states.getEarlierList().reversed().stream().findFirst());
+            if (next.isEmpty()) {
+                return Optional.empty();
+            }
+            root = read.children().get(read.children().checkIndex(next.get().getRoot()));
+        }
+        throw corrupt(newest, "it has more states than a job has seconds");
+    }
+
+    /** Returns the parts of a large directory; none if the node has the entries itself. */
+    List<ManifestWriter.Slice> slices(Reference directory) throws IOException {
+        Read read = readNode(directory);
+        return read.body().getDirectoryIndex().getPartsList().stream()
+                .map(part -> new ManifestWriter.Slice(
+                        read.children().get(part.getNode()),
+                        part.getCount(),
+                        part.getFirstName().toByteArray()))
+                .toList();
     }
 
     public RootNotes rootNotes(Reference root) throws IOException {
@@ -523,7 +560,7 @@ public final class ManifestReader {
      * The chunk list of a large file, loaded lazily. One node per level is cached, softly, because a restore has many files in
      * progress.
      */
-    private final class SplitContent extends ReferenceList {
+    final class SplitContent extends ReferenceList {
         private final Reference root;
         private final int size;
         private final List<SoftReference<Loaded>> path = new ArrayList<>();
@@ -532,6 +569,11 @@ public final class ManifestReader {
         private long leafFrom;
 
         private long leafTo;
+
+        /** The node that lists the chunks. */
+        Reference node() {
+            return root;
+        }
 
         /** A node that covers chunks from {@code from}. */
         private record Loaded(Reference id, long from, Read node) {}

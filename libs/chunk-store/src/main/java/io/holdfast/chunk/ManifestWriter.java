@@ -10,6 +10,7 @@ import io.holdfast.chunk.proto.v2.NodeIndex;
 import io.holdfast.chunk.proto.v2.Omitted;
 import io.holdfast.chunk.proto.v2.Part;
 import io.holdfast.chunk.proto.v2.Sent;
+import io.holdfast.chunk.proto.v2.States;
 import io.holdfast.chunk.proto.v2.Xattr;
 import io.holdfast.standard.FormatException;
 import java.io.IOException;
@@ -19,7 +20,10 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
 
 /**
  * Writes the manifest of a data piece as NODE chunks, bottom-up: a directory's children first, then
@@ -113,7 +117,47 @@ public final class ManifestWriter {
     }
 
     /**
-     * Writes the root of a piece: a node with the one entry of what was backed up, its own
+     * Writes a stored directory with some entries replaced, added or removed. Only the parts that have these names are read and written.
+     *
+     * @param changes in the order of names as unsigned bytes; empty for a name that is removed
+     * @return empty if the directory has millions of entries, since its index would get deeper with each change
+     */
+    public Optional<Reference> patchDirectory(
+            ManifestReader reader, Reference directory, NavigableMap<byte[], Optional<ManifestEntry>> changes)
+            throws IOException {
+        List<Written> parts = patchParts(reader, directory, changes);
+        if (parts.size() > limits.indexParts) {
+            return Optional.empty();
+        }
+        return Optional.of(parts.isEmpty() ? writeDirectory(List.of()) : writeIndex(parts, true));
+    }
+
+    private List<Written> patchParts(
+            ManifestReader reader, Reference node, NavigableMap<byte[], Optional<ManifestEntry>> changes)
+            throws IOException {
+        List<Slice> slices = reader.slices(node);
+        if (slices.isEmpty()) {
+            SortedMap<byte[], ManifestEntry> entries = new TreeMap<>(Arrays::compareUnsigned);
+            reader.entries(node).forEach(entry -> entries.put(entry.name(), entry));
+            changes.forEach((name, entry) -> entries.compute(name, (_, _) -> entry.orElse(null)));
+            return entries.isEmpty()
+                    ? List.of()
+                    : writeParts(List.copyOf(entries.values()), Node.getDefaultInstance(), true);
+        }
+        List<Written> parts = new ArrayList<>();
+        for (int i = 0; i < slices.size(); i++) {
+            Slice slice = slices.get(i);
+            var own = i + 1 < slices.size() ? changes.headMap(slices.get(i + 1).firstName, false) : changes;
+            own = new TreeMap<>(i > 0 ? own.tailMap(slice.firstName, true) : own);
+            parts.addAll(
+                    own.isEmpty()
+                            ? List.of(new Written(slice.node, slice.entries, 0, ByteString.copyFrom(slice.firstName)))
+                            : patchParts(reader, slice.node, own));
+        }
+        return parts;
+    }
+
+    /** Writes the root of a piece: a node with the one entry of what was backed up, its own
      * attributes included, under the empty name.
      *
      * @param top a directory (or a file); its name must be empty
@@ -124,6 +168,11 @@ public final class ManifestWriter {
 
     /** Writes the root of a piece, with notes of up to 1 MiB. */
     public Reference writeRoot(ManifestEntry top, RootNotes notes) throws IOException {
+        return writeRoot(top, notes, Optional.empty());
+    }
+
+    /** Writes the root of a piece that may be one of a job's states. */
+    public Reference writeRoot(ManifestEntry top, RootNotes notes, Optional<StateLinks> states) throws IOException {
         if (top.name().length != 0) {
             throw new IllegalArgumentException("The root of a piece has an empty name, not " + top);
         }
@@ -135,7 +184,21 @@ public final class ManifestWriter {
                         .setCaches(exclusions.caches())
                         .setLargerThan(exclusions.largerThan())
                         .addAllSkipped(encode(exclusions.skipped())));
-        return writeEntries(List.of(top), root.build());
+        if (states.isEmpty()) {
+            return writeEntries(List.of(top), root.build());
+        }
+        Children children = new Children();
+        Entry.Builder entry = encodeMetadata(top);
+        addChildren(entry, top, storedContent(top, false), children);
+        States.Builder stored = root.getStatesBuilder()
+                .setSince(states.get().since().getEpochSecond())
+                .setUntil(states.get().until().getEpochSecond());
+        states.get()
+                .earlier()
+                .forEach(link -> stored.addEarlierBuilder()
+                        .setSince(link.since().getEpochSecond())
+                        .setRoot(children.indexOf(link.root())));
+        return put(root.setDirectory(Directory.newBuilder().addEntries(entry)), children);
     }
 
     private static List<Omitted> encode(List<Omission> omissions) {
@@ -215,18 +278,45 @@ public final class ManifestWriter {
 
     /** @param template the other fields of each directory node */
     private Reference writeEntries(List<ManifestEntry> entries, Node template) throws IOException {
+        return writeIndex(writeParts(entries, template, false), true);
+    }
+
+    /** Returns the node that lists a file's chunks; empty if they fit into its entry. */
+    private Optional<Reference> storedContent(ManifestEntry entry, boolean reusesNodes) throws IOException {
+        if (entry.content().size() <= limits.inlineChunks) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                reusesNodes && entry.content() instanceof ManifestReader.SplitContent stored
+                        ? stored.node()
+                        : writeContent(entry.content()));
+    }
+
+    private static void addChildren(
+            Entry.Builder stored, ManifestEntry entry, Optional<Reference> contentNode, Children children) {
+        if (contentNode.isPresent()) {
+            stored.setChunks(entry.content().size());
+        } else {
+            entry.content().forEach(chunk -> stored.addContent(children.indexOf(chunk)));
+            if (entry.content().size() > 1) {
+                stored.addAllLengths(chunkLengths(entry.content()));
+            }
+        }
+        contentNode.or(entry::subtree).ifPresent(node -> stored.setSubtree(children.indexOf(node)));
+    }
+
+    /** @param reusesNodes whether entries that were read from a manifest keep the nodes that list their chunks */
+    private List<Written> writeParts(List<ManifestEntry> entries, Node template, boolean reusesNodes)
+            throws IOException {
         List<Written> parts = new ArrayList<>();
         Directory.Builder part = Directory.newBuilder();
         Children children = new Children();
         long bytes = 0;
         for (ManifestEntry entry : entries) {
             Entry.Builder stored = encodeMetadata(entry);
-            Optional<Reference> split = entry.content().size() > limits.inlineChunks
-                    ? Optional.of(writeContent(entry.content()))
-                    : Optional.empty();
-            Optional<Reference> subtree = split.or(entry::subtree);
-            List<Reference> content = split.isPresent() ? List.of() : entry.content();
-            int childCount = content.size() + (subtree.isPresent() ? 1 : 0);
+            Optional<Reference> split = storedContent(entry, reusesNodes);
+            int childCount =
+                    split.or(entry::subtree).isPresent() ? 1 : entry.content().size();
             int storedBytes = stored.build().getSerializedSize();
             if (storedBytes > MAX_ENTRY_BYTES) {
                 throw new FormatException("manifest entry", entry.toString(), "at most 2 MiB of attributes");
@@ -238,18 +328,7 @@ public final class ManifestWriter {
                 children = new Children();
                 bytes = 0;
             }
-            for (Reference chunk : content) {
-                stored.addContent(children.indexOf(chunk));
-            }
-            if (content.size() > 1) {
-                stored.addAllLengths(chunkLengths(content));
-            }
-            if (subtree.isPresent()) {
-                stored.setSubtree(children.indexOf(subtree.get()));
-            }
-            if (split.isPresent()) {
-                stored.setChunks(entry.content().size());
-            }
+            addChildren(stored, entry, split, children);
             part.addEntries(stored);
             bytes += entryBytes;
             if (part.getEntriesCount() >= limits.partMin && (hash(entry.name()) & limits.partMask) == 0) {
@@ -261,7 +340,7 @@ public final class ManifestWriter {
         if (parts.isEmpty() || part.getEntriesCount() > 0) {
             parts.add(flush(template, part, children));
         }
-        return writeIndex(parts, true);
+        return parts;
     }
 
     /** Puts a part of a directory and empties the builder. */

@@ -2,7 +2,8 @@ package io.holdfast.chunk;
 
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
-import io.holdfast.standard.WalSource;
+import io.holdfast.standard.Continuous;
+import io.holdfast.standard.Coverage;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
@@ -177,7 +178,7 @@ public final class Samples {
                 old.expiryMicros(),
                 old.sizeBytes(),
                 old.originCatalog(),
-                Map.of(WalSource.LOCK, "P30D", WalSource.COVERS, "0-" + untilSeconds));
+                Map.of(Continuous.LOCK, "P30D", Coverage.FIELD, "0-" + untilSeconds));
         frames.add(like(header, wal, false).frame());
         return frames;
     }

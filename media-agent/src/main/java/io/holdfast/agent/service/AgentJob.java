@@ -41,7 +41,7 @@ final class AgentJob {
     private @Nullable Outcome outcome;
     private volatile boolean stopping;
     private boolean checkpointing;
-    private volatile boolean logShipping;
+    private volatile boolean continuous;
 
     AgentJob(UUID id) {
         this.id = id;
@@ -54,17 +54,17 @@ final class AgentJob {
         this.outcome = finished.outcome();
     }
 
-    /** Marks this as a log shipping job, which completes normally when asked to stop. */
-    void markLogShipping() {
-        logShipping = true;
+    /** Marks this as a continuous job, which completes normally when asked to stop. */
+    void markContinuous() {
+        continuous = true;
     }
 
-    boolean isLogShipping() {
-        return logShipping;
+    boolean isContinuous() {
+        return continuous;
     }
 
     private void askToStop() {
-        if (logShipping) {
+        if (continuous) {
             monitor.finish();
         } else {
             monitor.cancel();

@@ -11,7 +11,6 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.common.ErrorText;
 import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Epoch;
-import io.holdfast.standard.WalSource;
 import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.RpcErrors;
 import io.holdfast.transport.wire.WireCodec;
@@ -75,13 +74,13 @@ final class AgentJobRunner implements PackageReceiver.Jobs {
         AgentJob job = new AgentJob(id);
         jobs.put(id, job);
         Semaphore permits = order.getRestore().hasGrant() ? readGrantRestoreSlots : jobSlots;
-        if (order.getBackup().getLevel().equals(WalSource.LEVEL)) {
-            job.markLogShipping();
+        if (JobTaskFactory.isContinuous(order.getBackup())) {
+            job.markContinuous();
         }
         Thread.ofPlatform()
                 .name("job-" + id)
                 .daemon()
-                .start(() -> runJob(job, work, job.isLogShipping() ? new Semaphore(1) : permits));
+                .start(() -> runJob(job, work, job.isContinuous() ? new Semaphore(1) : permits));
         return job;
     }
 
@@ -197,7 +196,7 @@ final class AgentJobRunner implements PackageReceiver.Jobs {
 
     @Override
     public synchronized boolean isIdle() {
-        return jobs.values().stream().allMatch(job -> job.hasEnded() || job.isLogShipping());
+        return jobs.values().stream().allMatch(job -> job.hasEnded() || job.isContinuous());
     }
 
     @Override

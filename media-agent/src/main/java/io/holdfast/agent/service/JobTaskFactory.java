@@ -31,6 +31,7 @@ import io.holdfast.agent.stream.StreamBackup;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.common.TempFileFolder;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
@@ -40,7 +41,6 @@ import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.SourceKind;
 import io.holdfast.standard.UndoCopy;
-import io.holdfast.standard.WalSource;
 import io.holdfast.storage.client.StorageClient;
 import io.holdfast.storage.client.StorageTarget;
 import io.holdfast.transport.auth.JobTickets;
@@ -122,7 +122,7 @@ final class JobTaskFactory {
         Endpoint storage = requireStorage(output, "output");
         boolean incremental = switch (backupOrder.getLevel()) {
             case "full", UndoCopy.LEVEL -> false;
-            case "incremental", WalSource.LEVEL -> true;
+            case "incremental", Continuous.LEVEL, Continuous.ORDER_LEVEL -> true;
             default ->
                 throw RpcErrors.refused("Refused level '" + backupOrder.getLevel() + "'", "Use full or incremental");
         };
@@ -144,9 +144,11 @@ final class JobTaskFactory {
                         .orElse(backupOrder));
         Method.Transfer transfer = isUndoCopy
                 ? UndoCopyBackup.of(backup, methods, options.dataDir())
-                : backupOrder.getNamedCount() == 0
-                        ? methods.forSource(input).source(backup)
-                        : StreamBackup.ofSeveral(backup, methods);
+                : isContinuous(backupOrder)
+                        ? methods.forSource(input).follow(backup)
+                        : backupOrder.getNamedCount() == 0
+                                ? methods.forSource(input).source(backup)
+                                : StreamBackup.ofSeveral(backup, methods);
         String versions = methodVersions(input);
         TicketBody ticket = JobTickets.parseUnverified(order.getTicket());
         if (!ticket.getDomain().equals(WireCodec.bytes(keys.domain()))) {
@@ -157,7 +159,7 @@ final class JobTaskFactory {
         }
         ChangeReporter reporter = new ChangeReporter(
                 keys,
-                isUndoCopy || backupOrder.getLevel().equals(WalSource.LEVEL)
+                isUndoCopy || isContinuous(backupOrder)
                         ? List.of()
                         : Stream.of(backupOrder.getPredecessors(), ticket.getPieces())
                                 .flatMap(ids -> WireCodec.chunkIds(ids, JobTickets.MAX_PIECES).stream())
@@ -187,6 +189,10 @@ final class JobTaskFactory {
             GuestPower.noteRunningGuests(options.dataDir(), monitor);
             return hooked.perform(monitor);
         };
+    }
+
+    static boolean isContinuous(BackupOrder order) {
+        return order.getLevel().equals(Continuous.LEVEL) || order.getLevel().equals(Continuous.ORDER_LEVEL);
     }
 
     /** Wraps a task to replace raw gRPC errors with a message that names the storage and says what to do. */

@@ -2,10 +2,11 @@ package io.holdfast.node.api;
 
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Continuous;
+import io.holdfast.standard.FileChanges;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.UndoCopy;
-import io.holdfast.standard.WalSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -58,8 +59,8 @@ public record BackupFacts(String dataPiece, String type, long timeMicros, String
     }
 
     /** Whether the backup is shipped WAL. */
-    public boolean isLog() {
-        return WalSource.isType(type);
+    public boolean isContinuous() {
+        return Continuous.isType(type);
     }
 
     /** Whether the backup is an {@link UndoCopy}. */
@@ -180,7 +181,7 @@ public record BackupFacts(String dataPiece, String type, long timeMicros, String
         if (!unconfirmed().isEmpty()) {
             labels.add(BackupLabel.UNCONFIRMED);
         }
-        if ((!isWhole() && !isLog())
+        if ((!isWhole() && !isContinuous())
                 || new CatalogOmissions(type, fields).warning().isPresent()) {
             labels.add(BackupLabel.INCOMPLETE);
         }

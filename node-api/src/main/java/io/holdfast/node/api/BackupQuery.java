@@ -111,7 +111,7 @@ public final class BackupQuery {
         return !backup.isGone()
                 && !backup.isUndoCopy()
                 && backup.timeMicros() <= untilMicros
-                && (!backup.isLog() || WalSource.isWal(requestedPath))
+                && (!backup.isContinuous() || WalSource.isWal(requestedPath))
                 && (requestedPath.isEmpty()
                         || ClientResource.isIn(pathOf(requestedPath), Source.path(backup.dataPiece())))
                 && backup.sources().stream().anyMatch(this::overlaps);
@@ -127,7 +127,7 @@ public final class BackupQuery {
     public boolean allowsForPart(BackupFacts backup) {
         return !matches(backup)
                 && !backup.isUndoCopy()
-                && !backup.isLog()
+                && !backup.isContinuous()
                 && !requestedPath.isEmpty()
                 && backup.sources().stream().anyMatch(this::overlaps)
                 && containing(backup.dataPiece()).allows(backup);

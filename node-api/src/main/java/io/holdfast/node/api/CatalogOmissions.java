@@ -1,6 +1,6 @@
 package io.holdfast.node.api;
 
-import io.holdfast.standard.WalSource;
+import io.holdfast.standard.Continuous;
 import java.util.Map;
 import java.util.Optional;
 
@@ -22,7 +22,7 @@ public record CatalogOmissions(String type, Map<String, String> fields) {
     /** Returns a note if the job had other warnings. WAL jobs are exempt: their warnings only say how they ended. */
     public Optional<String> note() {
         return nonZeroCount("warnings")
-                .filter(_ -> warning().isEmpty() && !fields.containsKey("lacks") && !WalSource.isType(type))
+                .filter(_ -> warning().isEmpty() && !fields.containsKey("lacks") && !Continuous.isType(type))
                 .map(_ -> "The backup was made with warnings" + jobHint());
     }
 

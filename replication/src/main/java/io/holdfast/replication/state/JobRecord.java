@@ -2,12 +2,12 @@ package io.holdfast.replication.state;
 
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.JobKind;
-import io.holdfast.standard.WalSource;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -16,7 +16,7 @@ import java.util.UUID;
  *
  * @param job the job's id and logical identifiers
  * @param kind {@code backup}, {@code restore}, ...
- * @param level {@code full}, {@code incremental}, {@link #IMPORT_LEVEL}, {@link WalSource#LEVEL}, or empty
+ * @param level {@code full}, {@code incremental}, {@link #IMPORT_LEVEL}, {@link Continuous#LEVEL}, or empty
  * @param epoch the epoch in which it was opened
  * @param endedMicros 0 while it is open
  * @param row the catalog row of its piece, kept so that it can be written again
@@ -79,8 +79,8 @@ public record JobRecord(
     }
 
     /** Whether the job ships a database's log. Such a job is nearly always open, and does not count as a backup of its client. */
-    public boolean isLogShipping() {
-        return jobKind() == JobKind.LOG;
+    public boolean isContinuous() {
+        return jobKind() == JobKind.CONTINUOUS;
     }
 
     /** Whether the job saves what a restore is about to replace, which does not count as a backup of its client. */

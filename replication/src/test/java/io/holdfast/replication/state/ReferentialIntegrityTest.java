@@ -70,6 +70,7 @@ class ReferentialIntegrityTest {
                     false,
                     ClientResource.DEFAULT_AWAY_LIMIT,
                     false,
+                    false,
                     false)
             .toResource(id(10));
     private static final List<Resource> ALL = List.of(CLIENT, GROUP, SCHEDULE, POLICY, DEVICE, CATALOG, KEY);

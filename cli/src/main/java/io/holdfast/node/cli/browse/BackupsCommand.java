@@ -1,7 +1,6 @@
 package io.holdfast.node.cli.browse;
 
 import io.holdfast.node.api.BackupMark;
-import io.holdfast.node.api.FileChanges;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.cli.support.ApiCommand;
@@ -13,6 +12,7 @@ import io.holdfast.node.cli.support.JobCommandSupport;
 import io.holdfast.node.cli.support.PagedPieceFetcher;
 import io.holdfast.node.cli.support.Passphrase;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.FileChanges;
 import java.nio.file.Path;
 import java.util.LinkedHashSet;
 import java.util.List;

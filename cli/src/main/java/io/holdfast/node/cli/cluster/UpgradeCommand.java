@@ -9,8 +9,8 @@ import io.holdfast.node.cli.support.CliFormat;
 import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.ExitCode;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Release;
-import io.holdfast.standard.WalSource;
 import java.util.Objects;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -57,7 +57,7 @@ public final class UpgradeCommand extends ApiCommand {
         return status.openJobs() == 0
                 ? 0
                 : (int) cluster.read(api -> api.jobs(open)).stream()
-                        .filter(job -> WalSource.LEVEL.equals(job.level()))
+                        .filter(job -> Continuous.LEVEL.equals(job.level()))
                         .count();
     }
 

@@ -189,7 +189,7 @@ public final class RestoreCommand extends ApiCommand {
                 : choice.resolveIncludes(include);
         if (at != null
                 || backupSpec.contains(":")
-                || choice.piece().facts().isLog()
+                || choice.piece().facts().isContinuous()
                 || lastClean
                 || !choice.warnings().isEmpty()) {
             choice.print(output);
@@ -260,7 +260,7 @@ public final class RestoreCommand extends ApiCommand {
                 .or(() -> choice.namedSource()
                         .filter(s -> !s.isTree())
                         .map(Source::toString)
-                        .map(named -> WalSource.isWal(named) ? WalSource.baseOf(named) : named))
+                        .map(WalSource::baseOf))
                 .orElseThrow(
                         () -> CliException.usage(
                                 "Missing --target: where should the files be restored?",

@@ -166,7 +166,7 @@ final class KeyRotateCommand extends ApiCommand {
 
     private static Set<UUID> openWalJobs(ClusterClient cluster) {
         return cluster.write(api -> api.jobs(new Requests.JobFilter(null, JobView.State.OPEN, MAX_JOBS))).stream()
-                .filter(job -> job.jobKind() == JobKind.LOG)
+                .filter(job -> job.jobKind() == JobKind.CONTINUOUS)
                 .map(JobView::id)
                 .collect(Collectors.toSet());
     }

@@ -1,7 +1,6 @@
 package io.holdfast.node.cli.retention;
 
 import io.holdfast.node.api.BackupMark;
-import io.holdfast.node.api.FileChanges;
 import io.holdfast.node.api.LifetimeApi;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Saved;
@@ -11,6 +10,7 @@ import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.ShortId;
+import io.holdfast.standard.FileChanges;
 import java.util.Objects;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;

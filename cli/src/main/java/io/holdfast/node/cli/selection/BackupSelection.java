@@ -260,8 +260,8 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
         }
         PieceView piece = views.apply(answer.requireBackup());
         // A server's state may be in its WAL, and that of its WAL in a base backup.
-        String source = WalSource.isWal(wish.source()) ? WalSource.baseOf(wish.source()) : wish.source();
-        String path = piece.facts().isLog()
+        String source = WalSource.baseOf(wish.source());
+        String path = piece.facts().isContinuous()
                 ? relativize(piece.root(), BackupQuery.pathOf(wish.source())).orElse("")
                 : new BackupSelection(piece, "").withPath(source).path();
         return new BackupSelection(piece, path, answer.notes());

@@ -54,7 +54,7 @@ record ListedHistory(NodeApi api, String client, List<StoredBackup> listed) impl
     }
 
     private static boolean shipsWalOf(JobView job, String server) {
-        return job.jobKind() == JobKind.LOG
+        return job.jobKind() == JobKind.CONTINUOUS
                 && Source.place(Identifier.parse(
                                 job.identifiers().getFirst().input().logical()))
                         .equals(WalSource.of(server));

@@ -41,6 +41,7 @@ class DeviceTypeTagRecorderTest {
                                 false,
                                 ClientResource.DEFAULT_AWAY_LIMIT,
                                 false,
+                                false,
                                 false)
                         .toResource(new UUID(1, number), "", Map.of("note", "stays")),
                 7);

@@ -92,7 +92,7 @@ public final class OwnerService implements OwnerApi {
         // target.
         Map<UUID, List<JobRecord>> jobs = visible.stream()
                 .flatMap(id -> state.jobsOf(id).stream())
-                .filter(job -> !JobPlanner.isDryRun(job.job()) && !job.isLogShipping())
+                .filter(job -> !JobPlanner.isDryRun(job.job()) && !job.isContinuous())
                 .collect(Collectors.groupingBy(ClientOwnership::sourceClientOf));
         return queries.restrictedTo(visible).clients().stream()
                 .sorted(Comparator.comparing(client -> client.name()))

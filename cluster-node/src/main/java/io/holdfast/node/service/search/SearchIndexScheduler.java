@@ -78,7 +78,7 @@ public final class SearchIndexScheduler implements Runnable {
         Map<UUID, Long> due = new HashMap<>();
         for (JobRecord job : now.jobs()) {
             if (job.row().isPresent()
-                    && !job.isLogShipping()
+                    && !job.isContinuous()
                     && !job.isUndoCopy()
                     && job.epoch().equals(now.epoch())
                     && job.endedMicros() <= quietSince
@@ -86,7 +86,7 @@ public final class SearchIndexScheduler implements Runnable {
                 due.merge(job.client(), job.endedMicros(), Math::max);
             }
         }
-        now.openJobs().stream().filter(job -> !job.isLogShipping()).forEach(job -> due.remove(job.client()));
+        now.openJobs().stream().filter(job -> !job.isContinuous()).forEach(job -> due.remove(job.client()));
         return due;
     }
 }

@@ -2,6 +2,7 @@ package io.holdfast.chunk.gc;
 
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Micros;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -22,9 +23,9 @@ public final class PartPieceRetention {
     /** A generous bound on the clock skew between two leaders. */
     private static final long MAX_SKEW_MICROS = Micros.of(Duration.ofHours(1));
 
-    private record Source(UUID client, String dataPiece) {
+    private record Source(UUID client, String dataPiece, boolean isContinuous) {
         static Source of(CatalogRecord record) {
-            return new Source(record.client(), record.dataPiece());
+            return new Source(record.client(), record.dataPiece(), Continuous.isOf(record));
         }
     }
 

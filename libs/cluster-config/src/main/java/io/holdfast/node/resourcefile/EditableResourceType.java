@@ -214,6 +214,10 @@ public enum EditableResourceType {
                     BOOLEAN_LABEL,
                     "Ship the WAL of its pgbase:// sources continuously, from their next backup on, so that a loss costs seconds."),
             optional(
+                    ClientResource.CONTINUOUS_KEY,
+                    BOOLEAN_LABEL,
+                    "Store the changes of its folders, PostgreSQL, MariaDB and MySQL every few seconds, and of its guests each minute."),
+            optional(
                     ClientResource.WARM_KEY,
                     BOOLEAN_LABEL,
                     "Its stand-in follows each clean, protected backup, so that a recovery writes only the last difference. This trusts the client's data on that machine."),

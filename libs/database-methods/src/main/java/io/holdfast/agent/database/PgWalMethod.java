@@ -32,11 +32,13 @@ record PgWalMethod(String version, Path home) implements StreamMethod {
 
     @Override
     public Transfer source(Backup backup) {
-        if (!backup.order().getLevel().equals(WalSource.LEVEL)) {
-            throw RpcErrors.refused(
-                    "Refused input " + backup.input() + ": WAL cannot be a backup source",
-                    "Enable WAL shipping: holdfast client set NAME --ship-wal");
-        }
+        throw RpcErrors.refused(
+                "Refused input " + backup.input() + ": WAL cannot be a backup source",
+                "Enable WAL shipping: holdfast client set NAME --ship-wal");
+    }
+
+    @Override
+    public Transfer follow(Backup backup) {
         return StreamMethod.super.source(backup);
     }
 

@@ -1,9 +1,12 @@
 package io.holdfast.agent.database;
 
+import io.holdfast.agent.piece.Cadence;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.DumpWriter;
 import io.holdfast.agent.stream.StoredDump;
+import io.holdfast.standard.Continuous;
+import io.holdfast.standard.Coverage;
 import io.holdfast.standard.WalSource;
 import java.io.IOException;
 import java.io.InputStream;
@@ -27,16 +30,12 @@ final class PgWalShipper {
     static final String BASE_FOLDER = "base";
     static final String WAL_FOLDER = "wal";
 
-    private static final Duration JOB_DURATION = Duration.ofHours(1);
-    private static final Duration CHECKPOINT_INTERVAL = Duration.ofSeconds(4);
-
     /** Without new WAL, a checkpoint only extends the recoverable time range. */
     private static final Duration IDLE_CHECKPOINT_INTERVAL = Duration.ofMinutes(1);
 
     /** The slot retains stored WAL this long, so that DR can resume from its own position after a failover. */
     private static final Duration SLOT_RETENTION = Duration.ofMinutes(5);
 
-    private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
     private static final int FILES_PER_GROUP = 32;
 
     private static final String RESET_MESSAGE =
@@ -62,6 +61,7 @@ final class PgWalShipper {
     private long position;
 
     private Optional<Instant> coveredUntil = Optional.empty();
+    private Instant lastChange = Instant.EPOCH;
     private String groupFolder = "";
     private int fileCount;
 
@@ -196,17 +196,15 @@ final class PgWalShipper {
     }
 
     private void follow(PgWalReceiver receiver) throws IOException {
-        long began = System.nanoTime();
+        Cadence cadence = new Cadence(monitor, Continuous.INTERVAL);
         long committed = -1;
-        long committedAt = began;
+        long committedAt = System.nanoTime();
         while (true) {
-            long roundBegan = System.nanoTime();
-            boolean last = monitor.isFinishing() || hasElapsed(began, JOB_DURATION);
             catchUp(receiver);
-            if (last) {
+            if (!cadence.hasNext()) {
                 return;
             }
-            if (wal.to() != committed || hasElapsed(committedAt, IDLE_CHECKPOINT_INTERVAL)) {
+            if (wal.to() != committed || dump.sharesMoments() || hasElapsed(committedAt, IDLE_CHECKPOINT_INTERVAL)) {
                 writeNotes();
                 dump.checkpoint();
                 committed = wal.to();
@@ -217,9 +215,7 @@ final class PgWalShipper {
             if (!receiver.queryLine(slot.renewSql()).equals("0")) {
                 warnOfLostSlot(slot, monitor);
             }
-            while (!monitor.isFinishing() && !hasElapsed(roundBegan, CHECKPOINT_INTERVAL)) {
-                PitrLogs.sleep(POLL_INTERVAL, monitor);
-            }
+            var _ = cadence.next();
         }
     }
 
@@ -230,6 +226,9 @@ final class PgWalShipper {
     /** Stores all that the server has flushed by now. */
     private void catchUp(PgWalReceiver receiver) throws IOException {
         PgWalReceiver.Moment goal = receiver.poll(position);
+        if (goal.flushed() > position || coveredUntil.isEmpty()) {
+            lastChange = goal.time();
+        }
         readUntil(receiver, goal.flushed());
         coveredUntil = Optional.of(goal.time());
     }
@@ -284,7 +283,7 @@ final class PgWalShipper {
         dump.addNote(PgWalRange.NOTE_KEY, wal.text());
         dump.addNote(PgWalFingerprint.TAIL_KEY, tail.text());
         dump.addNote(PitrLogs.END_TIME_KEY, coveredUntil.orElseThrow().toString());
-        dump.setCoverage(new WalSource.Coverage(baseEndTime, coveredUntil.orElseThrow()));
+        dump.setCoverage(new Coverage(baseEndTime, coveredUntil.orElseThrow()), lastChange);
     }
 
     /** Advances the slot past WAL stored {@link #SLOT_RETENTION} ago, or further to stay within a quarter of the slot's limit. */

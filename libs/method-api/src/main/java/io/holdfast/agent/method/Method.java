@@ -11,6 +11,8 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.RestoreSpec;
+import io.holdfast.transport.wire.RpcErrors;
 import java.io.IOException;
 import java.util.Map;
 import java.util.UUID;
@@ -36,6 +38,13 @@ public interface Method {
 
     /** Validates a backup order, and returns the transfer that reads its source. */
     Transfer source(Backup backup);
+
+    /** Validates the order of a continuous job, and returns the transfer that follows its source until {@link JobMonitor#finish}. */
+    default Transfer follow(Backup backup) {
+        throw RpcErrors.refused(
+                "Method %s %s cannot protect a source continuously".formatted(name(), version()),
+                "Upgrade or remove its package");
+    }
 
     /** Validates a restore order, and returns the transfer that writes its target. */
     Transfer target(Restore restore);
@@ -68,10 +77,14 @@ public interface Method {
      * A restore that a node has ordered.
      *
      * @param header id of the PIECE frame
-     * @param key decrypts the piece
+     * @param key decrypts the piece, and selects the state that the output names
      * @param order the node's full order; in a dry run the method must change nothing
      */
-    record Restore(Identifier output, UUID job, UUID piece, ChunkId header, PieceKey key, RestoreOrder order) {}
+    record Restore(Identifier output, UUID job, UUID piece, ChunkId header, PieceKey key, RestoreOrder order) {
+        public Restore {
+            key = RestoreSpec.of(output).until().map(key::at).orElse(key);
+        }
+    }
 
     /** Moves the data of one job. */
     interface Transfer {

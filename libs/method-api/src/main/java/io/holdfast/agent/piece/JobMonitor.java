@@ -57,6 +57,9 @@ public final class JobMonitor {
     /** The {@link #outputTimeout} timeout that means no timeout. */
     public static final Duration NO_LIMIT = Duration.ofDays(36_500);
 
+    /** How long the last state may take. */
+    private static final Duration FINISH_GRACE = Duration.ofSeconds(10);
+
     private static final String FIRST_PHASE = "scan";
     private static final long ENTRY_ALLOWANCE = 1_000_000;
     private static final long BLOCK_BYTES = 4096;
@@ -84,7 +87,8 @@ public final class JobMonitor {
     private volatile String phase = FIRST_PHASE;
     private volatile boolean cancelled;
     private @Nullable JobMonitor parent;
-    private volatile boolean finishing;
+    private volatile @Nullable Long finishNanos;
+    private boolean endsWithParent;
     private volatile Progress checkpoint = Progress.getDefaultInstance();
     private volatile long maxBytes = Long.MAX_VALUE;
     private volatile long maxEntries = Long.MAX_VALUE;
@@ -110,18 +114,35 @@ public final class JobMonitor {
         return silent;
     }
 
+    /** Returns a monitor like {@link #silent} for one state of a continuous job. It is cancelled if it holds up that job's end. */
+    JobMonitor forState() {
+        JobMonitor state = silent();
+        state.endsWithParent = true;
+        state.outputTimeout = outputTimeout;
+        return state;
+    }
+
+    /** Adds what a {@link #forState} has read and sent. */
+    void count(JobMonitor state) {
+        bytesRead.add(state.bytesRead.sum());
+        bytesNew.add(state.bytesNew.sum());
+        bytesStored.add(state.bytesStored.sum());
+    }
+
     /** Asks the job to stop; it ends with a {@link CancellationException} soon. */
     public void cancel() {
         cancelled = true;
     }
 
-    /** Asks a continuous job, such as log shipping, to store its pending data and complete. */
+    /** Asks a continuous job to store its pending data and complete. */
     public void finish() {
-        finishing = true;
+        if (finishNanos == null) {
+            finishNanos = System.nanoTime();
+        }
     }
 
     public boolean isFinishing() {
-        return finishing;
+        return finishNanos != null;
     }
 
     void recordCheckpoint(ChunkId header) {
@@ -129,13 +150,13 @@ public final class JobMonitor {
                 checkpoint.toBuilder().setCheckpoint(WireCodec.bytes(header)).build();
     }
 
-    /** Reports that the latest checkpoint contains every transaction committed before {@code moment}. */
+    /** Reports that the latest checkpoint has all that was written before {@code moment}. */
     public void covers(Instant moment) {
         checkpoint =
                 checkpoint.toBuilder().setCoveredSecond(moment.getEpochSecond()).build();
     }
 
-    /** Reports that a job which ships WAL cannot go on without a new base backup. */
+    /** Reports that a continuous job cannot go on without a new base backup. */
     public void requestBaseBackup() {
         checkpoint = checkpoint.toBuilder().setNeedsBaseBackup(true).build();
     }
@@ -146,7 +167,12 @@ public final class JobMonitor {
     }
 
     public boolean isCancelled() {
-        return cancelled || (parent != null && parent.isCancelled());
+        return cancelled || (parent != null && (parent.isCancelled() || (endsWithParent && parent.isOverdue())));
+    }
+
+    private boolean isOverdue() {
+        Long asked = finishNanos;
+        return asked != null && System.nanoTime() - asked > FINISH_GRACE.toNanos();
     }
 
     /** @throws CancellationException if the job has been cancelled */

@@ -13,8 +13,10 @@ import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.WrongKey;
 import io.holdfast.common.ErrorText;
 import io.holdfast.common.PathEscaper;
+import io.holdfast.standard.Continuous;
 import io.holdfast.transport.wire.RemoteException;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -28,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 public final class PieceReader implements AutoCloseable {
     private final FrameSource storage;
     private final FrameDecoder decoder = new FrameDecoder();
-    private final Reference root;
+    private Reference root;
     private final Runnable checkCancelled;
     private final PieceHeader header;
     private final ManifestReader manifest;
@@ -75,11 +77,31 @@ public final class PieceReader implements AutoCloseable {
             throw new JobFailed("Backup %s was interrupted and cannot be restored; choose another"
                     .formatted(header.record().piece()));
         }
+        PieceReader piece;
         try {
-            return new PieceReader(storage, header, key.open(header), checkCancelled);
+            piece = new PieceReader(storage, header, key.open(header), checkCancelled);
         } catch (WrongKey e) {
             throw new JobFailed("This agent cannot open " + e.getMessage());
         }
+        if (key.moment().isPresent() && Continuous.hasStates(header.record())) {
+            piece.moveTo(key.moment().get());
+        }
+        return piece;
+    }
+
+    private void moveTo(Instant moment) throws IOException {
+        try {
+            root = manifest.stateAt(root, moment)
+                    .orElseThrow(() -> JobFailed.refusal("Backup %s has no state as old as %s. Choose an earlier backup"
+                            .formatted(header.record().piece(), moment)));
+        } catch (IOException | RuntimeException e) {
+            close();
+            throw e;
+        }
+    }
+
+    ManifestReader manifest() {
+        return manifest;
     }
 
     public PieceHeader header() {

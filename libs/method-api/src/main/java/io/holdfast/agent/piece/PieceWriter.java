@@ -14,7 +14,7 @@ import io.holdfast.chunk.RootNotes;
 import io.holdfast.common.TempFileFolder;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
-import io.holdfast.standard.WalSource;
+import io.holdfast.standard.Continuous;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.FilterInputStream;
 import java.io.IOException;
@@ -25,6 +25,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -171,6 +172,13 @@ public final class PieceWriter {
         uploadState.onSent(parts::onSent);
     }
 
+    /** What a source has given, with the notes for its root. */
+    public record Tree(Contents contents, RootNotes notes) {}
+
+    private interface Ending<T> {
+        T apply(Lane lane, Contents contents) throws IOException;
+    }
+
     /**
      * Reads the source and commits the piece.
      *
@@ -179,6 +187,42 @@ public final class PieceWriter {
      *     lost
      */
     public Result write(Source source) throws IOException {
+        return read(source, (lane, contents) -> {
+            Reference root = lane.manifest.writeRoot(contents.top(), rootNotes());
+            awaitDurable(lane, source);
+            return commit(spec.record(), root, contents);
+        });
+    }
+
+    /** Like {@link #write}, but leaves the root and the commit to a {@link StateSeries}. */
+    public Tree send(Source source) throws IOException {
+        return read(source, (lane, contents) -> {
+            awaitDurable(lane, source);
+            ManifestEntry top = contents.top();
+            if (top.type() == ManifestEntry.Type.FILE) { // its list of chunks ends with the lane
+                top = ManifestEntry.file(
+                                top.name(),
+                                top.attributes(),
+                                top.size(),
+                                0,
+                                top.holes(),
+                                List.copyOf(top.content()),
+                                top.offset())
+                        .withDigest(top.digest());
+            }
+            return new Tree(new Contents(top, contents.bytes(), contents.files()), rootNotes());
+        });
+    }
+
+    private void awaitDurable(Lane lane, Source source) throws IOException {
+        lane.uploader.sendRemainingManifestNodes();
+        monitor.phase("commit");
+        storage.awaitDurable();
+        monitor.checkCancelled();
+        source.beforeCommit();
+    }
+
+    private <T> T read(Source source, Ending<T> ending) throws IOException {
         monitor.session(storage);
         monitor.phase("send");
         monitor.forgetLeftOut();
@@ -188,14 +232,7 @@ public final class PieceWriter {
             // Track the top entry, which is in no folder, in case the job is stopped now.
             parts.begun(() -> List.of(contents.top()));
             lanes.forEach(Lane::flush);
-            Lane last = lanes.isEmpty() ? newLane() : lanes.getFirst();
-            Reference root = last.manifest.writeRoot(contents.top(), rootNotes());
-            last.uploader.sendRemainingManifestNodes();
-            monitor.phase("commit");
-            storage.awaitDurable();
-            monitor.checkCancelled();
-            source.beforeCommit();
-            return commit(spec.record(), root, contents);
+            return ending.apply(lanes.isEmpty() ? newLane() : lanes.getFirst(), contents);
         } catch (ChunkUploader.Failed e) {
             throw Objects.requireNonNull(e.getCause());
         } catch (CancellationException e) {
@@ -243,19 +280,19 @@ public final class PieceWriter {
         return monitor;
     }
 
-    /** Sets the points in time to which the piece, or the next checkpoint, can restore. */
-    public void covers(WalSource.Coverage moments) {
-        extraCatalogFields = Map.of(WalSource.COVERS, moments.text());
+    /** Sets {@link Continuous#AGENT_FIELDS} of the piece, or of the next checkpoint. */
+    public void setContinuousFields(Map<String, String> fields) {
+        extraCatalogFields = fields;
     }
 
-    /** Commits the data so far as a complete piece, while the source continues. For single-lane sources; see {@link WalSource}. */
+    /** Commits the data so far as a complete piece, while the source continues. For single-lane sources; see {@link Continuous}. */
     public void checkpoint(Lane lane, Contents contents) throws IOException {
         lane.flush();
         Reference root = lane.manifest.writeRoot(contents.top(), rootNotes());
         lane.uploader.sendRemainingManifestNodes();
         storage.flush();
         storage.awaitDurable();
-        UUID id = WalSource.checkpointId(spec.record().piece(), root.id().toString());
+        UUID id = Continuous.checkpointId(spec.record().piece(), root.id().toString());
         if (!(commit(spec.record().withPiece(id), root, contents) instanceof Committed done)) {
             throw new JobFailed("The storage lacks chunks that it was sent; check its store");
         }
@@ -270,7 +307,7 @@ public final class PieceWriter {
         return Objects.requireNonNull(e.getCause());
     }
 
-    private Result commit(CatalogRecord record, Reference root, Contents contents) throws IOException {
+    Result commit(CatalogRecord record, Reference root, Contents contents) throws IOException {
         SortedMap<String, String> optional = new TreeMap<>(record.optional());
         optional.putAll(extraCatalogFields);
         optional.putIfAbsent("job", spec.job().toString());
@@ -424,6 +461,13 @@ public final class PieceWriter {
                 }
             }
             return folder(List.copyOf(all.values()));
+        }
+
+        /** Writes a folder of an earlier piece with some changes; see {@link ManifestWriter#patchDirectory}. */
+        public Optional<Reference> patched(
+                PieceReader earlier, Reference folder, NavigableMap<byte[], Optional<ManifestEntry>> changes)
+                throws IOException {
+            return manifest.patchDirectory(earlier.manifest(), folder, changes);
         }
 
         /** Writes the manifest node of a large folder from its slices: ranges of entries already written by {@link #folder}. */

@@ -9,11 +9,13 @@ import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.Timestamp;
-import io.holdfast.standard.WalSource;
+import io.holdfast.standard.Continuous;
+import io.holdfast.standard.Coverage;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -184,9 +186,22 @@ public final class DumpWriter {
         }
     }
 
-    /** See {@link PieceWriter#covers}. */
-    public void setCoverage(WalSource.Coverage coverage) {
-        context.writer().covers(coverage);
+    /** Whether an idle source gets its checkpoints too, because a plan needs a moment that all of its sources have. */
+    public boolean sharesMoments() {
+        return context.backup().order().getEveryMoment();
+    }
+
+    /**
+     * Sets the moments to which the piece, or the next checkpoint, can restore.
+     *
+     * @param changed the last of them that brought more of the log
+     */
+    public void setCoverage(Coverage coverage, Instant changed) {
+        Map<String, String> fields = new HashMap<>(Map.of(Coverage.FIELD, coverage.text()));
+        if (sharesMoments()) { // a storage of 0.4 refuses this field
+            fields.put(Continuous.CHANGED, Long.toString(changed.getEpochSecond()));
+        }
+        context.writer().setContinuousFields(fields);
     }
 
     /** Commits the dump as it is now, as a piece of its own. Only for the top folder of a job's only source. */

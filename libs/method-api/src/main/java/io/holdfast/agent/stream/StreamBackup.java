@@ -18,9 +18,9 @@ import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Reference;
 import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Source;
-import io.holdfast.standard.WalSource;
 import io.holdfast.transport.wire.RpcErrors;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
@@ -240,8 +240,9 @@ public final class StreamBackup {
         DumpWriter dump = new DumpWriter(new DumpWriter.Context(writer, lane, backup, source, earlier));
         writer.monitor().allowSilence(seconds > 0 ? Duration.ofSeconds(seconds) : BackupRules.RUN_LIMIT);
         writer.monitor().omissions().setBaseFolder(name.isEmpty() ? "" : Source.path(source));
-        try (PartPieces.Saving _ =
-                WalSource.isWal(source) ? () -> {} : writer.parts().every(CHECKPOINT_INTERVAL)) {
+        try (PartPieces.Saving _ = Continuous.isOf(backup.piece().record())
+                ? () -> {}
+                : writer.parts().every(CHECKPOINT_INTERVAL)) {
             Objects.requireNonNull(dumpersBySource.get(source)).dumpTo(dump);
             sizesBySource.put(source, dump.ownBytes());
             return dump.writeNode(name);

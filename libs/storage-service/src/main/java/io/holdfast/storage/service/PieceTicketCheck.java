@@ -10,7 +10,7 @@ import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.standard.CatalogRecord;
-import io.holdfast.standard.WalSource;
+import io.holdfast.standard.Continuous;
 import io.holdfast.transport.wire.RpcErrors;
 import io.holdfast.transport.wire.WireCodec;
 import java.util.Map;
@@ -69,7 +69,7 @@ final class PieceTicketCheck {
                 && fields.getBackupTimeMicros() == record.backupTimeMicros()
                 && fields.getExpiryMicros() == record.expiryMicros()
                 && fields.getOriginCatalog().equals(record.originCatalog())
-                && optionalFieldsMatch(record.optional(), fields.getOptionalMap());
+                && optionalFieldsMatch(record.optional(), fields.getOptionalMap(), Continuous.isType(fields.getType()));
         if (!ordered) {
             String message = "Refused piece %s of client %s from %s: its ticket is for another piece"
                     .formatted(record.piece(), fields.getClientName(), session.peer);
@@ -79,22 +79,21 @@ final class PieceTicketCheck {
     }
 
     private static boolean isCheckpoint(PieceHeader piece, TicketBody ticket) {
-        return WalSource.isType(ticket.getFields().getType())
-                && WalSource.checkpointId(
+        return Continuous.isType(ticket.getFields().getType())
+                && Continuous.checkpointId(
                                 WireCodec.uuid(ticket.getPiece(), "backup id"),
                                 piece.root().toString())
                         .equals(piece.record().piece());
     }
 
     /** The agent may add only fields that it alone knows. It may not set a retention lock, for example. */
-    private static boolean optionalFieldsMatch(Map<String, String> optional, Map<String, String> ordered) {
+    private static boolean optionalFieldsMatch(
+            Map<String, String> optional, Map<String, String> ordered, boolean isContinuous) {
         return optional.entrySet().containsAll(ordered.entrySet())
                 && optional.keySet().stream()
                         .allMatch(key -> ordered.containsKey(key)
                                 || AGENT_FIELDS.contains(key)
-                                || key.equals(WalSource.COVERS)
-                                        && WalSource.Coverage.parse(optional.getOrDefault(key, ""))
-                                                .isPresent());
+                                || (isContinuous && Continuous.isValidField(optional, key)));
     }
 
     private static PieceHeader requirePiece(byte[] frame) {

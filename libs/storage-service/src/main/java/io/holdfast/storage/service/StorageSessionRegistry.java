@@ -5,7 +5,7 @@ import io.holdfast.agent.proto.v1.ErrorDetail;
 import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
 import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.common.SecurityAlarmSink;
-import io.holdfast.standard.WalSource;
+import io.holdfast.standard.Continuous;
 import io.holdfast.storage.service.ClientBudget.Exclusive;
 import io.holdfast.storage.service.ClientBudget.Kind;
 import io.holdfast.transport.auth.JobTickets;
@@ -111,7 +111,7 @@ final class StorageSessionRegistry {
          */
         void chargeCommit(long now) {
             long intervalNanos =
-                    WalSource.isType(ticket.getFields().getType()) ? CHECKPOINT_INTERVAL_NANOS : COMMIT_INTERVAL_NANOS;
+                    Continuous.isType(ticket.getFields().getType()) ? CHECKPOINT_INTERVAL_NANOS : COMMIT_INTERVAL_NANOS;
             long allowed = COMMIT_BURST + (now - jobUsage.createdNanos) / intervalNanos;
             if (purpose == Purpose.BACKUP && jobUsage.commits.incrementAndGet() > allowed) {
                 throw RpcErrors.refused(
@@ -189,7 +189,7 @@ final class StorageSessionRegistry {
      */
     static final int COMMIT_BURST = 20;
 
-    private static final long CHECKPOINT_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(3);
+    private static final long CHECKPOINT_INTERVAL_NANOS = Continuous.INTERVAL.toNanos();
     private static final long COMMIT_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(5);
 
     /** Backups that send without grants, which saves a round trip for each request. The other write streams are for replication and older agents. */
@@ -307,8 +307,10 @@ final class StorageSessionRegistry {
                     ticket,
                     supportsGrants
                             && purpose == Purpose.BACKUP
-                            && count(other -> other.purpose == Purpose.BACKUP && !other.needsGrants)
-                                    >= MAX_GRANTLESS_BACKUPS,
+                            && // Continuous jobs would hold these places for good.
+                            (Continuous.isType(ticket.getFields().getType())
+                                    || count(other -> other.purpose == Purpose.BACKUP && !other.needsGrants)
+                                            >= MAX_GRANTLESS_BACKUPS),
                     jobUsage,
                     budget,
                     storeOpener,

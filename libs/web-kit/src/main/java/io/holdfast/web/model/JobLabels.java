@@ -43,7 +43,7 @@ public final class JobLabels {
     /** Describes the job's state in one sentence. */
     public static String title(Row job) {
         return switch (job.jobKind()) {
-                    case LOG -> "WAL of ";
+                    case CONTINUOUS -> "Continuous backup of ";
                     case BACKUP, IMPORT -> "Backup of ";
                     case UNDO_COPY -> "Undo copy of ";
                     case RESTORE -> "Restore to ";

@@ -95,7 +95,7 @@ public final class RestorePointResolver {
                 && found.backup()
                         .facts()
                         .unconfirmed()
-                        .contains(found.backup().facts().isLog() ? WalSource.of(database) : database)) {
+                        .contains(found.backup().facts().isContinuous() ? WalSource.of(database) : database)) {
             notes.add("Its machine was in service at the wanted moment, and no later log is replayed.");
         }
         return outcome;
@@ -107,7 +107,7 @@ public final class RestorePointResolver {
                 ? choose(query(""), "").backup().map(one -> one.facts().dataPiece())
                 : Optional.of(wish.source());
         return path.flatMap(text -> Source.at(BackupQuery.pathOf(text).replaceFirst("/+$", "")))
-                .map(source -> WalSource.isWal(source) ? WalSource.baseOf(source) : source);
+                .map(WalSource::baseOf);
     }
 
     private Optional<String> server() {
@@ -153,7 +153,7 @@ public final class RestorePointResolver {
         if (wish.micros() != null
                 && wish.unclean() == Unclean.REFUSE
                 && outcome instanceof Outcome.Found found
-                && !found.backup().facts().isLog()) {
+                && !found.backup().facts().isContinuous()) {
             server().map(server -> new ShippedWal(history, answers, server, nowMicros))
                     .filter(wal -> !wal.endsBefore(found.backup()))
                     .ifPresent(_ -> notes.add(
@@ -273,9 +273,10 @@ public final class RestorePointResolver {
             return outcome;
         }
         StoredBackup backup = found.backup();
-        String source = backup.facts().isLog() ? WalSource.baseOf(backup.facts().dataPiece()) : wish.source();
+        String source =
+                backup.facts().isContinuous() ? WalSource.baseOf(backup.facts().dataPiece()) : wish.source();
         long stateMicros = found.until().map(Micros::of).orElse(Micros.of(backup.walEnd()));
-        Optional<StoredBackup> base = backup.facts().isLog()
+        Optional<StoredBackup> base = backup.facts().isContinuous()
                 ? choose(query(source).until(stateMicros), source).backup()
                 : Optional.empty();
         return Stream.concat(base.stream(), Stream.of(backup))

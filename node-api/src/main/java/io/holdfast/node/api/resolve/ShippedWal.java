@@ -4,6 +4,7 @@ import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.resolve.BackupHistory.Service;
+import io.holdfast.standard.Coverage;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.WalSource;
 import java.time.Instant;
@@ -83,7 +84,7 @@ final class ShippedWal {
         return Stream.concat(confirmed(), bases.stream())
                 .filter(one -> one.micros() > clean.micros() && !one.facts().isClean())
                 .min(Comparator.comparingLong(StoredBackup::micros))
-                .filter(first -> !first.facts().isLog())
+                .filter(first -> !first.facts().isContinuous())
                 .isPresent();
     }
 
@@ -189,7 +190,7 @@ final class ShippedWal {
 
     /** The refusal for a moment that no WAL of the machine in service has; empty if no WAL was shipped. */
     Optional<Outcome> gapAround(Instant moment, Service service) {
-        List<WalSource.Coverage> spans = wal.stream()
+        List<Coverage> spans = wal.stream()
                 .filter(one -> service.hasMade(one) || walQuery.allows(one.facts()))
                 .flatMap(one -> one.coverage().stream())
                 .toList();
@@ -201,7 +202,7 @@ final class ShippedWal {
                 .max(Instant::compareTo)
                 .map(answers::time);
         Optional<String> begins = spans.stream()
-                .map(WalSource.Coverage::from)
+                .map(Coverage::from)
                 .filter(moment::isBefore)
                 .min(Instant::compareTo)
                 .map(answers::time);

@@ -3,8 +3,9 @@ package io.holdfast.node.api.resolve;
 import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.PieceView;
+import io.holdfast.standard.Continuous;
+import io.holdfast.standard.Coverage;
 import io.holdfast.standard.Source;
-import io.holdfast.standard.WalSource;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.Optional;
@@ -12,7 +13,7 @@ import java.util.UUID;
 
 /** What the resolver knows of one backup. */
 public record StoredBackup(UUID id, long sizeBytes, BackupFacts facts) {
-    /** The WAL backups of one job share their time; see {@link WalSource#BY_EXTENT}. */
+    /** The WAL backups of one job share their time; see {@link Continuous#BY_EXTENT}. */
     public static final Comparator<StoredBackup> NEWEST_FIRST = Comparator.comparingLong(StoredBackup::micros)
             .thenComparingLong(StoredBackup::sizeBytes)
             .thenComparing(StoredBackup::walEnd)
@@ -27,12 +28,12 @@ public record StoredBackup(UUID id, long sizeBytes, BackupFacts facts) {
         return facts.timeMicros();
     }
 
-    Optional<WalSource.Coverage> coverage() {
-        return WalSource.Coverage.parse(facts.fields().getOrDefault(WalSource.COVERS, ""));
+    Optional<Coverage> coverage() {
+        return Coverage.of(facts.fields());
     }
 
     Instant walEnd() {
-        return WalSource.coveredUntil(facts.fields());
+        return Continuous.coveredUntil(facts.fields());
     }
 
     boolean lacks(String source) {
@@ -41,7 +42,7 @@ public record StoredBackup(UUID id, long sizeBytes, BackupFacts facts) {
 
     /** The folder of a named source, relative to this backup's root. */
     String folderOf(String source) {
-        return source.equals(facts.dataPiece()) || facts.isLog()
+        return source.equals(facts.dataPiece()) || facts.isContinuous()
                 ? ""
                 : BackupQuery.pathOf(source)
                         .substring(Source.path(facts.dataPiece()).length())

@@ -11,8 +11,8 @@ import io.holdfast.node.api.RestorePointApi.Reason;
 import io.holdfast.node.api.RestorePointApi.Resolution;
 import io.holdfast.node.api.RestorePointApi.Unclean;
 import io.holdfast.node.api.RestorePointApi.Wish;
+import io.holdfast.standard.Coverage;
 import io.holdfast.standard.Site;
-import io.holdfast.standard.WalSource;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -92,8 +92,8 @@ class RestorePointResolverTest {
 
     /** WAL that builds on the base backup of one minute, and passes the ends of others. */
     private UUID wal(int base, int opened, int until, Site machine, int... passed) {
-        String covers = new WalSource.Coverage(at(base + 1), at(until)).text();
-        UUID id = add("pgwal://main", "pgwal/log", opened, machine, Map.of(WalSource.COVERS, covers));
+        String covers = new Coverage(at(base + 1), at(until)).text();
+        UUID id = add("pgwal://main", "pgwal/log", opened, machine, Map.of(Coverage.FIELD, covers));
         List<String> ends = new ArrayList<>(List.of("end-" + base));
         for (int minute : passed) {
             ends.add("end-" + minute);

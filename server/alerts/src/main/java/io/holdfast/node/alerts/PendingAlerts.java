@@ -59,7 +59,7 @@ final class PendingAlerts {
         this.leaderStableFor = leaderStableFor;
         this.nowMicros = Micros.of(now);
         this.clientsWithOpenJobs = state.openJobs().stream()
-                .filter(job -> !job.isLogShipping())
+                .filter(job -> !job.isContinuous())
                 .map(JobRecord::client)
                 .collect(Collectors.toSet());
         StateQueries queries = StateQueries.of(state);

@@ -15,10 +15,10 @@ import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.ScheduleResource;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.UndoCopy;
-import io.holdfast.standard.WalSource;
 import java.time.ZoneId;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -133,9 +133,9 @@ final class RetentionGrouping {
     /** Two backups of one WAL job have the same time. Adding a microsecond per second of WAL makes the longer one sort as newer. */
     static long sortTimeMicros(CatalogRecord backup) {
         long seconds =
-                WalSource.coveredUntil(backup.optional()).getEpochSecond() - backup.backupTimeMicros() / 1_000_000;
+                Continuous.coveredUntil(backup.optional()).getEpochSecond() - backup.backupTimeMicros() / 1_000_000;
         return backup.backupTimeMicros()
-                + (WalSource.isOf(backup) ? Math.clamp(seconds, -MAX_TIEBREAK_MICROS, MAX_TIEBREAK_MICROS) : 0);
+                + (Continuous.isOf(backup) ? Math.clamp(seconds, -MAX_TIEBREAK_MICROS, MAX_TIEBREAK_MICROS) : 0);
     }
 
     private boolean isClean(CatalogRecord backup) {
@@ -205,7 +205,7 @@ final class RetentionGrouping {
     private static boolean canBeSucceeded(CatalogRecord backup) {
         return !backup.optional().containsKey(CatalogRecord.IMPORTED)
                 && !UndoCopy.is(backup)
-                && !WalSource.isOf(backup);
+                && !Continuous.isOf(backup);
     }
 
     /** Whether a backup has all the sources that its client then had, and lacks nothing. */

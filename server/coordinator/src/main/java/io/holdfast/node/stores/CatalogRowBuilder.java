@@ -11,10 +11,10 @@ import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.JobTotals;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.FormatException;
-import io.holdfast.standard.WalSource;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -69,7 +69,7 @@ public final class CatalogRowBuilder {
                 || state.job(header.job())
                         .filter(job -> job.state() != JobState.OPEN)
                         .isEmpty();
-        if (WalSource.isOf(header.record()) && !header.part() && mayCount) {
+        if (Continuous.isOf(header.record()) && !header.part() && mayCount) {
             lastFrameByWalJob.merge(header.job(), header, WalCheckpoints::later);
         }
     }
@@ -80,7 +80,7 @@ public final class CatalogRowBuilder {
         // An adopted checkpoint of WAL has a job of its own.
         Optional<JobRecord> job = JobPlanner.findBackupJob(
                         state, header.record().piece())
-                .filter(JobRecord::isLogShipping)
+                .filter(JobRecord::isContinuous)
                 .or(() -> state.job(header.job()));
         Kind jobKind =
                 job.isEmpty() ? state.isJobDropped(header.job()) ? Kind.RECORDED : Kind.UNKNOWN : kind(job.get(), id);
@@ -206,7 +206,7 @@ public final class CatalogRowBuilder {
                         && (fileCount(reported) * 2 < fileCount(before)
                                 || reported.sizeBytes() < before.sizeBytes() / 2);
         if (lacks
-                && !WalSource.isOf(reported)
+                && !Continuous.isOf(reported)
                 && !fields.containsKey(CatalogRecord.IMPORTED)
                 && !fields.containsKey(JobRecord.PARTIAL_KEY)) {
             fields.put(JobRecord.MISSING_SOURCES_KEY, fields.getOrDefault(CatalogRecord.SOURCES, reported.dataPiece()));

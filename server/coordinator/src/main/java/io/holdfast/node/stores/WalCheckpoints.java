@@ -6,7 +6,7 @@ import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
-import io.holdfast.standard.WalSource;
+import io.holdfast.standard.Continuous;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -21,13 +21,13 @@ public final class WalCheckpoints {
     /** Whether a piece is an intermediate checkpoint rather than its job's final piece. */
     public static boolean isCheckpoint(PieceHeader piece) {
         return !piece.part()
-                && WalSource.isOf(piece.record())
+                && Continuous.isOf(piece.record())
                 && !JobPlanner.pieceIdFor(piece.job()).equals(piece.record().piece());
     }
 
     /** Returns whichever of a job's two pieces has more WAL. */
     public static PieceHeader later(PieceHeader one, PieceHeader other) {
-        return WalSource.BY_EXTENT.compare(one.record(), other.record()) > 0 ? one : other;
+        return Continuous.BY_EXTENT.compare(one.record(), other.record()) > 0 ? one : other;
     }
 
     /** A checkpoint's row. It is made of the header alone, so that both sites would write the same one. */

@@ -14,10 +14,10 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.DivergenceReport;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Site;
-import io.holdfast.standard.WalSource;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -58,7 +58,7 @@ record WalCheckpointAdopter(RaftClusterStateStore stateStore, NodeRpcClients rpc
     Map<UUID, Instant> coverageOfOpenJobs(StateQueries queries, Site site) {
         Map<UUID, Instant> coverage = new HashMap<>();
         queries.state().openJobs().stream()
-                .filter(JobRecord::isLogShipping)
+                .filter(JobRecord::isContinuous)
                 .collect(Collectors.groupingBy(
                         job -> queries.addressAt(job.output().endpoint(), site),
                         Collectors.mapping(JobRecord::id, Collectors.toSet())))
@@ -68,7 +68,7 @@ record WalCheckpointAdopter(RaftClusterStateStore stateStore, NodeRpcClients rpc
                         for (PieceHeader last : lastCheckpoints(queries.state(), at, search)) {
                             coverage.put(
                                     last.job(),
-                                    WalSource.coveredUntil(last.record().optional()));
+                                    Continuous.coveredUntil(last.record().optional()));
                         }
                     } catch (IOException e) {
                         LOG.debug("The WAL at storage {} is unknown: {}", at, e.getMessage());

@@ -10,6 +10,7 @@ import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.Site;
@@ -61,7 +62,7 @@ record WalJobRules(List<JobRecord> jobs, List<JobRecord> pieces, List<JobRecord>
 
     static WalJobRules of(ClusterState state, UUID client, String source) {
         List<JobRecord> all = state.jobsOf(client).stream()
-                .filter(job -> job.isLogShipping() && sourceOf(job).equals(source))
+                .filter(job -> job.isContinuous() && sourceOf(job).equals(source))
                 .toList();
         return new WalJobRules(
                 all.stream().filter(job -> !job.recovered()).toList(),
@@ -101,7 +102,7 @@ record WalJobRules(List<JobRecord> jobs, List<JobRecord> pieces, List<JobRecord>
         // The report omits a job that was open at the failover and is still open at that site.
         Set<String> sources = new HashSet<>();
         for (JobRecord job : state.jobsOf(client)) {
-            if (job.isLogShipping()
+            if (job.isContinuous()
                     && !job.recovered()
                     && job.epoch().equals(report.epoch())
                     && sources.add(sourceOf(job) + " " + JobMachine.isOnOtherMachine(job))
@@ -262,7 +263,7 @@ record WalJobRules(List<JobRecord> jobs, List<JobRecord> pieces, List<JobRecord>
         return pieces.stream()
                 .filter(job -> !atBothSites || job.isProtected())
                 .map(job -> job.row().orElseThrow())
-                .max(Comparator.comparingLong(CatalogRecord::backupTimeMicros).thenComparing(WalSource.BY_EXTENT))
-                .map(row -> WalSource.coveredUntil(row.optional()));
+                .max(Comparator.comparingLong(CatalogRecord::backupTimeMicros).thenComparing(Continuous.BY_EXTENT))
+                .map(row -> Continuous.coveredUntil(row.optional()));
     }
 }

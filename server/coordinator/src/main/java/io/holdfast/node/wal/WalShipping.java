@@ -27,6 +27,7 @@ import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.ReplicationStatus;
 import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Site;
@@ -151,13 +152,14 @@ public final class WalShipping {
         ClusterState state = queries.state();
         Set<UUID> newest = new HashSet<>();
         for (JobRecord job : state.openJobs()) {
-            if (job.isLogShipping()) {
+            if (job.isContinuous()) {
                 newest.add(job.id());
                 attempt(job.client(), () -> trackJob(queries, job));
             }
         }
         for (Client client : queries.clients()) {
-            for (String source : client.view().walSources()) {
+            for (String source :
+                    client.view().shippingServers().stream().map(WalSource::of).toList()) {
                 keepAwake.run();
                 WalJobRules all = WalJobRules.of(state, client.id(), source);
                 for (Site machine : MACHINES) {
@@ -188,7 +190,10 @@ public final class WalShipping {
 
     private void trackJob(StateQueries queries, JobRecord job) throws IOException {
         boolean wanted = queries.client(job.client())
-                        .filter(c -> c.view().walSources().contains(WalJobRules.sourceOf(job)))
+                        .filter(c -> c.view().shippingServers().stream()
+                                .map(WalSource::of)
+                                .toList()
+                                .contains(WalJobRules.sourceOf(job)))
                         .isPresent()
                 && !hasServiceChanged(queries.state(), job);
         if (!wanted
@@ -358,7 +363,7 @@ public final class WalShipping {
             if (isOther) {
                 job = JobMachine.onOtherMachine(job, Moment.at(clock.instant()).micros());
             }
-            stateStore.submit(new StateCommand.JobOpened(job, "backup", client.id(), WalSource.LEVEL), job.id());
+            stateStore.submit(new StateCommand.JobOpened(job, "backup", client.id(), Continuous.LEVEL), job.id());
             jobRunner.follow(job.id());
         }
     }
@@ -380,7 +385,7 @@ public final class WalShipping {
     /** The shipping status of each of a client's servers. */
     public List<ClientView.Wal> status(Client client) {
         StateQueries queries = stateStore.queries();
-        return client.view().walSources().stream()
+        return client.view().shippingServers().stream().map(WalSource::of).toList().stream()
                 .map(source -> view(queries, client, source))
                 .toList();
     }
@@ -466,7 +471,8 @@ public final class WalShipping {
         StateQueries queries = stateStore.queries();
         List<Fact> facts = new ArrayList<>();
         for (Client client : queries.clients()) {
-            for (String source : client.view().walSources()) {
+            for (String source :
+                    client.view().shippingServers().stream().map(WalSource::of).toList()) {
                 ClientView.Wal wal = view(queries, client, source);
                 Double lag = wal.storedSeconds();
                 if (wal.problem() != null && (lag == null || lag > MAX_LAG.toSeconds())) {

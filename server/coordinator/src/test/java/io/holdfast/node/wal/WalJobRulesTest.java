@@ -9,6 +9,7 @@ import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.JobTotals;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Uuid7;
@@ -40,7 +41,7 @@ class WalJobRulesTest {
     }
 
     private JobRecord open() {
-        return open(SOURCE, WalSource.LEVEL);
+        return open(SOURCE, Continuous.LEVEL);
     }
 
     private JobRecord openBase() {

@@ -458,7 +458,7 @@ public final class ApiViewFactory {
     private static List<JobRecord> recoveredJobs(ClusterState state, List<EpochRecord> epochs, EpochRecord forced) {
         int at = epochs.indexOf(forced);
         return state.jobs().stream()
-                .filter(j -> j.recovered() && !j.isLogShipping())
+                .filter(j -> j.recovered() && !j.isContinuous())
                 .filter(j -> at == 0
                         || j.epoch().compareTo(epochs.get(at - 1).change().epoch()) >= 0)
                 .toList();

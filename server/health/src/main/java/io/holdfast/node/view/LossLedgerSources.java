@@ -10,6 +10,7 @@ import io.holdfast.node.state.FoundGuests;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.WalSource;
 import java.util.Comparator;
@@ -54,7 +55,7 @@ public final class LossLedgerSources {
             times = Stream.concat(
                     times,
                     backups(state, shippers, wasSafe.or(isAdopted), WalSource.of(source))
-                            .map(wal -> Micros.of(WalSource.coveredUntil(wal.fields()))));
+                            .map(wal -> Micros.of(Continuous.coveredUntil(wal.fields()))));
             mayReachFurther = shippers.stream()
                     .filter(isAdopted)
                     .noneMatch(last -> shippers.stream().allMatch(job -> job.openedMicros() <= last.openedMicros()));

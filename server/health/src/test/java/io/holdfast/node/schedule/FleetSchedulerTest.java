@@ -71,6 +71,7 @@ class FleetSchedulerTest {
                             false,
                             ClientResource.DEFAULT_AWAY_LIMIT,
                             false,
+                            false,
                             false)
                     .toResource(Uuid7.of(OPENS.minus(Duration.ofHours(12)).toEpochMilli(), n, n)));
         }

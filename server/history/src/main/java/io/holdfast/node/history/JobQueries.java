@@ -178,7 +178,7 @@ public final class JobQueries {
     /** Estimates the completed fraction. Empty once the job has outgrown its reference job. */
     private Optional<Double> fractionDone(JobRecord job, JobView.Progress progress) {
         return referenceJob(job)
-                .filter(_ -> !job.isLogShipping())
+                .filter(_ -> !job.isContinuous())
                 .map(JobRecord::totals)
                 // With only a few files, a single one may take all the time.
                 .filter(whole -> !job.level().equals("incremental") || whole.files() >= 100)

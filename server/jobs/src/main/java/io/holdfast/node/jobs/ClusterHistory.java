@@ -75,7 +75,7 @@ public record ClusterHistory(
 
     /** Whether a job ships the WAL of a source, such as {@code pgbase://main}. */
     public static boolean shipsWalOf(JobRecord job, String source) {
-        return job.isLogShipping()
+        return job.isContinuous()
                 && WalSource.isBase(source)
                 && Source.place(job.input()).equals(WalSource.of(source));
     }

@@ -37,7 +37,8 @@ final class ConfirmedBackups {
     ConfirmedBackups(ClusterState state, UUID client, Stream<CatalogRow> rows) {
         machines = MachinesInService.of(state, client);
         newestFirst = rows.map(row -> new Backup(row.header(), BackupFactsReader.of(state, row.record())))
-                .filter(backup -> !backup.facts().isLog() && !backup.facts().isEnding())
+                .filter(backup ->
+                        !backup.facts().isContinuous() && !backup.facts().isEnding())
                 .sorted(Comparator.comparingLong(backup -> -backup.facts().timeMicros()))
                 .toList();
     }

@@ -80,6 +80,7 @@ public final class ImportPlanner {
                 false,
                 ClientResource.DEFAULT_AWAY_LIMIT,
                 false,
+                false,
                 false);
     }
 

@@ -12,6 +12,7 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Overwrite;
@@ -182,7 +183,7 @@ public final class InPlaceRestores {
                 .filter(source -> BackupFacts.of(backup).lacks().stream()
                         .noneMatch(lacking -> ClientResource.isIn(lacking, source)))
                 .filter(source -> isRestoredInPlace(source, backup.root(), output))
-                .map(source -> WalSource.isWal(source) ? WalSource.baseOf(source) : source)
+                .map(WalSource::baseOf)
                 .toList();
     }
 
@@ -257,6 +258,6 @@ public final class InPlaceRestores {
     static long endMicros(BackupFacts backup) {
         return Math.max(
                 backup.timeMicros(),
-                Moment.at(WalSource.coveredUntil(backup.fields())).micros());
+                Moment.at(Continuous.coveredUntil(backup.fields())).micros());
     }
 }

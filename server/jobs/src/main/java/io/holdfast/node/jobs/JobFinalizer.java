@@ -14,7 +14,6 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.common.Retry;
 import io.holdfast.common.SecurityAlarmSink;
 import io.holdfast.node.api.ApiException;
-import io.holdfast.node.api.FileChanges;
 import io.holdfast.node.state.FoundGuests;
 import io.holdfast.node.state.MergedCatalogReader;
 import io.holdfast.node.state.NodeRpcClients;
@@ -29,8 +28,10 @@ import io.holdfast.replication.state.StateCommand;
 import io.holdfast.replication.state.StorePosition;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Coverage;
 import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.FileChanges;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.RestoreSpec;
@@ -38,7 +39,6 @@ import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.TagRule;
 import io.holdfast.standard.TimeSpan;
-import io.holdfast.standard.WalSource;
 import io.holdfast.storage.client.PoolResponses;
 import io.holdfast.storage.client.StoredPiece;
 import io.holdfast.transport.wire.RemoteException;
@@ -360,7 +360,7 @@ final class JobFinalizer {
             Map<String, String> fields = new TreeMap<>();
             fields.put("root", piece.header().root().toString());
             fields.put("files", Long.toString(outcome.getFilesTotal()));
-            for (String field : List.of(TagRule.FIELD, WalSource.COVERS)) {
+            for (String field : List.of(TagRule.FIELD, Coverage.FIELD)) {
                 Optional.ofNullable(piece.header().record().optional().get(field))
                         .ifPresent(value -> fields.put(field, value));
             }
@@ -460,7 +460,7 @@ final class JobFinalizer {
     private StateCommand.JobEnded withReason(StateCommand.JobEnded ended, EndReason reason) {
         Optional<JobRecord> job = stateStore.state().job(ended.job());
         if (ended.state() == JobState.CHECKPOINTED
-                && job.filter(j -> j.isLogShipping() || j.isUndoCopy()).isPresent()) {
+                && job.filter(j -> j.isContinuous() || j.isUndoCopy()).isPresent()) {
             return ended.withOutcome(JobState.CANCELLED, "Stopped for a switchover", reason);
         }
         if (ended.state() == JobState.FAILED

@@ -66,7 +66,7 @@ public final class JobMachine {
     static long backupTimeMicros(JobRecord backup) {
         return backup.output()
                 .param(OTHER_MACHINE_PARAM)
-                .filter(_ -> !backup.isLogShipping())
+                .filter(_ -> !backup.isContinuous())
                 .map(Long::parseLong)
                 .orElse(backup.openedMicros());
     }

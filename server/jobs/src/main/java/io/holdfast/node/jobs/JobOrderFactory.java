@@ -91,7 +91,7 @@ public final class JobOrderFactory {
                 .setFields(toPieceFields(row))
                 .setExcludeCaches(rules.excludeCaches())
                 .setExcludeLarger(rules.excludeLarger().orElse(0L))
-                .setShipWal(client.shipWal())
+                .setShipWal(!client.shippingServers().isEmpty())
                 .setSnapshot(rules.snapshot() == BackupRules.Snapshots.REQUIRED
                         || job.input().has(Source.SNAP))
                 .setSnapshotIfPossible(rules.snapshot() == BackupRules.Snapshots.WHERE_POSSIBLE
@@ -202,7 +202,7 @@ public final class JobOrderFactory {
     static TicketBody.Builder backupTicket(StateQueries queries, JobRecord job) {
         Client client = JobPlanner.clientOf(queries, job);
         CatalogRecord row = JobPlanner.catalogRow(queries, job, 0, Map.of());
-        List<JobRecord> before = job.isLogShipping()
+        List<JobRecord> before = job.isContinuous()
                 ? NamedSourcePlanner.previousBackups(queries.state(), job, row)
                 : baseJobs(queries.state(), job).toList();
         // Skip failed backups, whose sizes are unverified.
@@ -229,9 +229,9 @@ public final class JobOrderFactory {
     static Stream<JobRecord> baseJobs(ClusterState state, JobRecord backup) {
         return state.jobsOf(backup.client()).stream()
                 .filter(j -> j.pieceHeader().isPresent() && j.expiredMicros() == 0)
-                .filter(j -> backup.isLogShipping() || !j.isLogShipping())
+                .filter(j -> backup.isContinuous() || !j.isContinuous())
                 .filter(j -> backup.isUndoCopy() || !j.isUndoCopy())
-                .limit(backup.isLogShipping() ? Long.MAX_VALUE : MAX_BASE_PIECES);
+                .limit(backup.isContinuous() ? Long.MAX_VALUE : MAX_BASE_PIECES);
     }
 
     /** Builds a ticket that lets an agent read one piece. */

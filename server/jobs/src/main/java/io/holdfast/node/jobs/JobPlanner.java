@@ -12,6 +12,7 @@ import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.DeviceResource;
 import io.holdfast.standard.DomainKeyResource;
 import io.holdfast.standard.Endpoint;
@@ -29,7 +30,6 @@ import io.holdfast.standard.Source;
 import io.holdfast.standard.SourcePattern;
 import io.holdfast.standard.UndoCopy;
 import io.holdfast.standard.Uuid7;
-import io.holdfast.standard.WalSource;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -288,7 +288,7 @@ public final class JobPlanner {
                 .or(() -> Optional.of(policy.lock()))
                 .filter(lock -> lock.isPositive() && job.jobKind().isLockable())
                 .ifPresent(lock -> optional.put(
-                        job.isLogShipping() ? WalSource.LOCK : PolicyResource.LOCK,
+                        job.isContinuous() ? Continuous.LOCK : PolicyResource.LOCK,
                         Retention.of(lock).toString()));
         List<String> parts = Source.several(job.input());
         if (!parts.isEmpty()) {

@@ -390,7 +390,7 @@ public final class JobRunner implements AutoCloseable {
     private JobExecutor executorOf(JobRecord job) {
         JobExecutor machine = DeviceSettingsExecutor.isSettingsJob(job) ? devices : agents;
         return switch (job.jobKind()) {
-            case BACKUP, LOG, UNDO_COPY, UNKNOWN -> machine;
+            case BACKUP, CONTINUOUS, UNDO_COPY, UNKNOWN -> machine;
             case RESTORE -> new RestoreExecutor(stateStore, undoCopier, machine);
             case IMPORT -> importTracker;
         };

@@ -58,7 +58,7 @@ public record LateBackup(
     }
 
     private static boolean hasSourceData(JobRecord job) {
-        return (job.isLiveBackup() || job.isLogShipping()) && job.row().isPresent();
+        return (job.isLiveBackup() || job.isContinuous()) && job.row().isPresent();
     }
 
     /** Whether a failover went ahead without the job's backup: the other site knew nothing of it, or lacked its data. */
@@ -148,7 +148,9 @@ public record LateBackup(
             }
             BackupFacts backup = BackupFactsReader.of(state, job.row().orElseThrow());
             if (backup.machine().orElse(Site.LOCAL) == machine
-                    && (cameBack || backup.isLog() ? overlaps(backup.sources(), source) : supersedes(backup, source))) {
+                    && (cameBack || backup.isContinuous()
+                            ? overlaps(backup.sources(), source)
+                            : supersedes(backup, source))) {
                 newest = Math.max(newest, InPlaceRestores.endMicros(backup));
             }
         }
@@ -177,7 +179,7 @@ public record LateBackup(
     }
 
     static String serverOf(String source) {
-        return WalSource.isWal(source) ? WalSource.baseOf(source) : source;
+        return WalSource.baseOf(source);
     }
 
     /** The id of its hold, which follows from the backup so that placing it can be repeated. */

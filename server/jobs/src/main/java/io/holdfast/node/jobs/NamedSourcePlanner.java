@@ -9,6 +9,7 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.RestoreSpec;
@@ -230,7 +231,7 @@ public final class NamedSourcePlanner {
             return "mixed/" + level;
         }
         return (methods.size() == 1 ? methods.getFirst() : "mixed")
-                + (level.equals(WalSource.LEVEL) || level.equals(UndoCopy.LEVEL) ? "/" + level : "/full");
+                + (level.equals(Continuous.LEVEL) || level.equals(UndoCopy.LEVEL) ? "/" + level : "/full");
     }
 
     /** Returns the file paths that a backup is limited to; empty if it reads its whole location. */

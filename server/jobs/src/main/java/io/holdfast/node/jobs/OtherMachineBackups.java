@@ -42,7 +42,7 @@ record OtherMachineBackups(RaftClusterStateStore stateStore, NodeRpcClients rpcC
 
     /** Backs up the other machine if needed, before a job takes its slots. A new leader may safely repeat the call. */
     void runBefore(JobRecord job, BooleanSupplier isStopped) throws InterruptedException {
-        if (!(job.isLiveBackup() || job.isLogShipping())
+        if (!(job.isLiveBackup() || job.isContinuous())
                 || JobMachine.isOnOtherMachine(job)
                 || job.state() != JobState.OPEN) {
             return;
@@ -51,7 +51,7 @@ record OtherMachineBackups(RaftClusterStateStore stateStore, NodeRpcClients rpcC
         confirmer.confirmReplicated(job);
         try {
             StateQueries queries = stateStore.queries();
-            List<String> unconfirmed = job.isLogShipping() ? List.of() : JobMachine.unconfirmedSources(queries, job);
+            List<String> unconfirmed = job.isContinuous() ? List.of() : JobMachine.unconfirmedSources(queries, job);
             if (unconfirmed.isEmpty()) {
                 return;
             }

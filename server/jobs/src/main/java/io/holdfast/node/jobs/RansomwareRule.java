@@ -1,7 +1,7 @@
 package io.holdfast.node.jobs;
 
-import io.holdfast.node.api.FileChanges;
 import io.holdfast.replication.state.JobTotals;
+import io.holdfast.standard.FileChanges;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;

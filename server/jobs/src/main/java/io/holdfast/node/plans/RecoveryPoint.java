@@ -8,8 +8,8 @@ import io.holdfast.node.state.BackupFactsReader;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Micros;
-import io.holdfast.standard.WalSource;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
@@ -33,7 +33,7 @@ record RecoveryPoint(String source, CatalogRecord backup, Optional<Instant> unti
     static long microsOf(CatalogRecord backup) {
         return Math.max(
                 backup.backupTimeMicros(),
-                Moment.at(WalSource.coveredUntil(backup.optional())).micros());
+                Moment.at(Continuous.coveredUntil(backup.optional())).micros());
     }
 
     /**

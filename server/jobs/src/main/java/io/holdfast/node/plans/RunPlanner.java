@@ -234,8 +234,7 @@ public final class RunPlanner {
         addHooksInReverse(Kind.STOP, _ -> site.peer(), this::moves);
         for (Client client :
                 moving.stream().map(Plans.Target::client).distinct().toList()) {
-            List<String> shipped =
-                    client.view().walSources().stream().map(WalSource::baseOf).toList();
+            List<String> shipped = client.view().shippingServers();
             if (!shipped.containsAll(client.view().sources())) {
                 add(Kind.LAST_BACKUP, client, site.peer(), "", Duration.ZERO);
             }

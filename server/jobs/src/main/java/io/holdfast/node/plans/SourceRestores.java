@@ -13,6 +13,7 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Overwrite;
@@ -153,7 +154,7 @@ final class SourceRestores {
             List<Identifier.Param> inputParams) {
         CatalogRecord backup = point.backup();
         String source = point.source();
-        String from = WalSource.isOf(backup)
+        String from = Continuous.isOf(backup)
                 ? ""
                 : Source.path(source).substring(backup.root().length()).replaceFirst("^/", "");
         Job job = JobPlanner.restore(

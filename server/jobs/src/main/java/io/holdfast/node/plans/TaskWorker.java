@@ -28,6 +28,7 @@ import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Deed;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
@@ -38,7 +39,6 @@ import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.Uuid7;
-import io.holdfast.standard.WalSource;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -564,8 +564,7 @@ final class TaskWorker {
         UUID piece = JobPlanner.pieceIdFor(id);
         List<String> parts = new ArrayList<>(client.view().backupParts());
         if (task.kind() == Kind.LAST_BACKUP) {
-            parts.removeAll(
-                    client.view().walSources().stream().map(WalSource::baseOf).toList());
+            parts.removeAll(client.view().shippingServers());
         }
         if (task.seeksLateWrites()) {
             // Under the client's usual root, so that the agent's cache spares it the unchanged
@@ -599,7 +598,7 @@ final class TaskWorker {
             }
             JobRecord job = jobs.getFirst();
             if (job.row()
-                    .filter(row -> Micros.of(WalSource.coveredUntil(row.optional())) > since)
+                    .filter(row -> Micros.of(Continuous.coveredUntil(row.optional())) > since)
                     .isPresent()) {
                 return true;
             }

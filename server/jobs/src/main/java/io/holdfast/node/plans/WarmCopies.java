@@ -87,7 +87,7 @@ public final class WarmCopies {
         // A base backup that shipped WAL passes through is awaited as part of that. Applied alone, it would rebuild the
         // copy.
         boolean followsWal = isShipping(source) && SourceRestores.isClean(queries.state(), client);
-        Predicate<JobRecord> follows = followsWal ? precedesShipping(source).or(JobRecord::isLogShipping) : _ -> false;
+        Predicate<JobRecord> follows = followsWal ? precedesShipping(source).or(JobRecord::isContinuous) : _ -> false;
         return choose(source, follows.and(JobRecord::isProtected), Unclean.SKIP)
                 .or(() -> choose(source, JobRecord::isProtected, Unclean.SKIP))
                 .filter(point -> !point.isIncomplete());

@@ -60,7 +60,7 @@ public final class BackupFactsReader {
         if (job.isPresent() && state.lostPieces().contains(job.get().id())) {
             return "LOST";
         }
-        return job.filter(maker -> maker.recovered() && !maker.isLogShipping()).isPresent()
+        return job.filter(maker -> maker.recovered() && !maker.isContinuous()).isPresent()
                 ? "RECOVERED_FROM_DIVERGENCE"
                 : "NORMAL";
     }

@@ -252,6 +252,6 @@ public record MachinesInService(
     }
 
     private static String serverOf(String source) {
-        return WalSource.isWal(source) ? WalSource.baseOf(source) : source;
+        return WalSource.baseOf(source);
     }
 }

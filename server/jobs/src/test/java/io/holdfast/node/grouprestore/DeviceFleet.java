@@ -176,6 +176,7 @@ public final class DeviceFleet implements GroupRestorer.ActiveSite {
                 false,
                 ClientResource.DEFAULT_AWAY_LIMIT,
                 false,
+                false,
                 false);
     }
 

@@ -13,13 +13,14 @@ import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Continuous;
+import io.holdfast.standard.Coverage;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.ResourceFields;
 import io.holdfast.standard.Uuid7;
-import io.holdfast.standard.WalSource;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.ZonedDateTime;
@@ -229,12 +230,12 @@ class ExpiryLockPlannerTest {
                 JobPlanner.backup(cluster.lookup(), client, "pgwal://main", id, JobPlanner.pieceIdFor(id)),
                 "backup",
                 client.id(),
-                WalSource.LEVEL);
+                Continuous.LEVEL);
 
-        CatalogRecord backup = JobPlanner.catalogRow(cluster.lookup(), job, 0, Map.of(WalSource.COVERS, "0-3100"));
+        CatalogRecord backup = JobPlanner.catalogRow(cluster.lookup(), job, 0, Map.of(Coverage.FIELD, "0-3100"));
 
         assertThat(backup.lock()).isEqualTo(Duration.ofDays(30));
-        assertThat(backup.withPiece(WalSource.checkpointId(backup.piece(), "00"))
+        assertThat(backup.withPiece(Continuous.checkpointId(backup.piece(), "00"))
                         .lock())
                 .isZero();
     }

@@ -19,6 +19,8 @@ import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.ReplicationStatus;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Continuous;
+import io.holdfast.standard.Coverage;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Overwrite;
@@ -167,9 +169,9 @@ class LateBackupTest {
                 TestCluster.pieceId(jobs));
         long start = TestCluster.START / TestCluster.SECOND;
         return local.complete(
-                local.open(job, "backup", TestCluster.CRIT, WalSource.LEVEL),
+                local.open(job, "backup", TestCluster.CRIT, Continuous.LEVEL),
                 1,
-                Map.of(WalSource.COVERS, start + "-" + (start + seconds)));
+                Map.of(Coverage.FIELD, start + "-" + (start + seconds)));
     }
 
     @ParameterizedTest

@@ -2,9 +2,9 @@ package io.holdfast.node.jobs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.node.api.FileChanges;
 import io.holdfast.node.jobs.RansomwareRule.CleanBackup;
 import io.holdfast.replication.state.JobTotals;
+import io.holdfast.standard.FileChanges;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

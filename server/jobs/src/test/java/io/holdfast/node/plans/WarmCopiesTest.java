@@ -14,6 +14,8 @@ import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.Continuous;
+import io.holdfast.standard.Coverage;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.WalSource;
 import java.time.Duration;
@@ -54,12 +56,12 @@ class WarmCopiesTest {
     }
 
     private JobRecord ship() {
-        return open(WalSource.of(SERVER), WalSource.LEVEL);
+        return open(WalSource.of(SERVER), Continuous.LEVEL);
     }
 
     private JobRecord end(JobRecord shipper, JobRecord base) {
         return cluster.complete(
-                shipper, 1, Map.of(WalSource.COVERS, base.endedMicros() / SECOND + "-" + cluster.now() / SECOND));
+                shipper, 1, Map.of(Coverage.FIELD, base.endedMicros() / SECOND + "-" + cluster.now() / SECOND));
     }
 
     private void assertWants(JobRecord job) {

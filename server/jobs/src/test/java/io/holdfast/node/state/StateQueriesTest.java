@@ -101,6 +101,7 @@ class StateQueriesTest {
                 false,
                 ClientResource.DEFAULT_AWAY_LIMIT,
                 false,
+                false,
                 false);
         StateQueries lookup = TestCluster.create()
                 .put(new CatalogResource("elsewhere", Endpoint.parse("127.10.11.44:9875"), false)

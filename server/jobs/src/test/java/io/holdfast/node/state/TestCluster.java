@@ -151,6 +151,7 @@ public final class TestCluster {
                 false,
                 ClientResource.DEFAULT_AWAY_LIMIT,
                 false,
+                false,
                 false);
     }
 

@@ -3,7 +3,6 @@ package io.holdfast.node.console.backups;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.ClientView;
-import io.holdfast.node.api.FileChanges;
 import io.holdfast.node.api.HistoryApi;
 import io.holdfast.node.api.HistoryView;
 import io.holdfast.node.api.HoldView;
@@ -19,11 +18,12 @@ import io.holdfast.node.api.Sizes;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.console.AnswerOrError;
 import io.holdfast.node.console.ConsoleRequest;
+import io.holdfast.standard.Coverage;
+import io.holdfast.standard.FileChanges;
 import io.holdfast.standard.Letters;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Resource;
-import io.holdfast.standard.WalSource;
 import io.holdfast.web.model.DailyStatusChart;
 import io.holdfast.web.model.JobLabels;
 import io.holdfast.web.page.PageFormat;
@@ -181,7 +181,7 @@ public record ClientPage(
 
     /** Describes the time range to which a WAL backup can restore. */
     public String walRange(PieceView backup) {
-        return WalSource.Coverage.parse(backup.optional().getOrDefault(WalSource.COVERS, ""))
+        return Coverage.of(backup.optional())
                 .map(range -> "any moment from %s to %s"
                         .formatted(
                                 PageFormat.timestamp(Moment.at(range.from())),

@@ -88,7 +88,7 @@ record BackupBrowser(ConsoleRequest request, RestorableClients clients, ReadGran
             error = e;
         }
         boolean answers = viaClient.isEmpty() && (error == null || error.kind() == ApiException.Kind.NOT_FOUND);
-        String source = piece.facts().isLog() ? piece.dataPiece() : "";
+        String source = piece.facts().isContinuous() ? piece.dataPiece() : "";
         RestorePointChoices listed = choices(piece.client().toString(), null, source, Unclean.REFUSE);
         List<PieceView> backups = listed.offered();
         if (backups.stream().noneMatch(other -> other.piece().equals(piece.piece()))) {

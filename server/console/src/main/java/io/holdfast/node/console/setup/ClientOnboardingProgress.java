@@ -14,9 +14,9 @@ import io.holdfast.node.console.actions.CommandForm;
 import io.holdfast.node.init.AgentPublicKey;
 import io.holdfast.node.init.Invitation;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
-import io.holdfast.standard.WalSource;
 import io.holdfast.web.page.PageLinks;
 import io.micronaut.http.HttpResponse;
 import java.time.Duration;
@@ -136,7 +136,7 @@ public record ClientOnboardingProgress(
                             Duration.ofSeconds(1),
                             api -> api.jobs(new Requests.JobFilter(name, null, 20)))
                     .stream()
-                    .filter(job -> job.jobKind().writesBackup() && !WalSource.LEVEL.equals(job.level()))
+                    .filter(job -> job.jobKind().writesBackup() && !Continuous.LEVEL.equals(job.level()))
                     .max(Comparator.comparingLong(job -> job.started().micros()))
                     .orElse(null);
         } catch (ApiException e) {

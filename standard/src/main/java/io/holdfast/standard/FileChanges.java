@@ -1,4 +1,4 @@
-package io.holdfast.node.api;
+package io.holdfast.standard;
 
 import java.util.Locale;
 import java.util.Map;
