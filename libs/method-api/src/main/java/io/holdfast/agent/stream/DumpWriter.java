@@ -5,6 +5,7 @@ import io.holdfast.agent.piece.ChunkList;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.KnownChunk;
 import io.holdfast.agent.piece.PieceWriter;
+import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Reference;
@@ -48,6 +49,13 @@ public final class DumpWriter {
     interface Earlier {
         Optional<StoredDump> find(String source) throws IOException;
     }
+
+    /** Finds this source's dump in any piece of the client. */
+    interface OtherPieces {
+        Optional<StoredDump> find(ChunkId piece) throws IOException;
+    }
+
+    private OtherPieces otherPieces = _ -> Optional.empty();
 
     DumpWriter(Context context) {
         this.context = context;
@@ -171,6 +179,15 @@ public final class DumpWriter {
     /** Like {@link #previousDump}, for another source whose piece the job order names. */
     public Optional<StoredDump> latestDump(String source) throws IOException {
         return context.earlier().find(source);
+    }
+
+    /** Like {@link #previousDump}, in a piece of this client that the job order need not name. */
+    public Optional<StoredDump> dumpIn(ChunkId piece) throws IOException {
+        return otherPieces.find(piece);
+    }
+
+    void setOtherPieces(OtherPieces pieces) {
+        otherPieces = pieces;
     }
 
     /** Adds a stored folder with all that is in it, by reference. */

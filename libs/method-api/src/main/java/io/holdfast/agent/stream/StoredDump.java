@@ -15,6 +15,7 @@ import io.holdfast.chunk.RootNotes;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.common.ErrorText;
 import io.holdfast.common.PathEscaper;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Source;
@@ -249,6 +250,11 @@ public final class StoredDump {
     /** The id of the backup that has this dump. */
     public UUID pieceId() {
         return piece.header().record().piece();
+    }
+
+    /** Whether the dump is one of several states that share the {@link #pieceId}. */
+    public boolean isState() {
+        return Continuous.hasStates(piece.header().record());
     }
 
     /** Adds a guest's screen, as a PNG, to the job's outcome, even if the job then fails. */

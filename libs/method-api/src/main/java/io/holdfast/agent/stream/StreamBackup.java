@@ -82,6 +82,15 @@ public final class StreamBackup {
         return JobSnapshots.around(transfer, Optional.empty(), List.of(dumper));
     }
 
+    /** Sends a dump as one state of a continuous job, in the layout of {@link #ofOne}. */
+    public static PieceWriter.Tree sendState(
+            Method.Backup backup, StreamMethod.Dumper dumper, PieceWriter writer, JobStorage storage)
+            throws IOException {
+        String source = backup.piece().record().dataPiece();
+        StreamBackup one = new StreamBackup(backup, Map.of(source, dumper));
+        return writer.send(_ -> one.dump(source, "", writer, writer.newLane(), storage));
+    }
+
     /** Creates the transfer that backs up several sources, including dumps. A source that lacks its method fails alone. */
     public static Method.Transfer ofSeveral(Method.Backup backup, MethodRegistry methods) {
         Map<String, StreamMethod.Dumper> dumpersBySource = new LinkedHashMap<>();
@@ -238,6 +247,9 @@ public final class StreamBackup {
         int seconds = backup.order().getRunSeconds();
         DumpWriter.Earlier earlier = wanted -> findPreviousDump(wanted, storage, writer.monitor());
         DumpWriter dump = new DumpWriter(new DumpWriter.Context(writer, lane, backup, source, earlier));
+        if (passes <= 1) {
+            dump.setOtherPieces(piece -> findDump(source, List.of(piece), storage, writer.monitor()));
+        }
         writer.monitor().allowSilence(seconds > 0 ? Duration.ofSeconds(seconds) : BackupRules.RUN_LIMIT);
         writer.monitor().omissions().setBaseFolder(name.isEmpty() ? "" : Source.path(source));
         try (PartPieces.Saving _ = Continuous.isOf(backup.piece().record())
@@ -261,6 +273,11 @@ public final class StreamBackup {
             return Optional.empty();
         }
         List<ChunkId> pieces = WireCodec.chunkIds(backup.order().getBefore(), ClientResource.MOST_SOURCES);
+        return findDump(source, pieces, storage, monitor);
+    }
+
+    private Optional<StoredDump> findDump(String source, List<ChunkId> pieces, JobStorage storage, JobMonitor monitor)
+            throws IOException {
         var held = pieces.isEmpty() ? List.<ChunkId>of() : storage.knows(pieces);
         for (ChunkId id : pieces.stream().filter(held::contains).toList()) {
             try {
