@@ -175,7 +175,8 @@ final class BootTest {
         for (String disk : overlays.keySet()) {
             createOverlay(overlays, disk, ServedDisk.of(stored, disk, socket).backing());
         }
-        try (NbdServer server = ServedDisk.serveAll(host, stored, socket, new JobMonitor((_, _, _) -> {}))) {
+        try (NbdServer server =
+                ServedDisk.serveAll(host, stored, stored.pieceId(), socket, new JobMonitor((_, _, _) -> {}))) {
             try {
                 String seen = boot(guest, "its backup");
                 server.checkHealthy();

@@ -61,11 +61,13 @@ final class LiveRestore {
             }
         }
         for (Overlay overlay : overlays) {
-            if (!overlay.backing().piece().equals(stored.pieceId())) {
+            if (!overlay.backing().isIn(stored)) {
                 throw JobFailed.refusal(
-                        "Guest %s was started from backup %s, which is not fully copied; nothing was restored. Restore that backup with --start to keep the guest's writes, or undefine the guest"
+                        "Guest %s was started from backup %s, which is not fully copied; nothing was restored. Restore that backup with --start%s to keep the guest's writes, or undefine the guest"
                                 .formatted(
-                                        guest.value("name"), overlay.backing().piece()));
+                                        guest.value("name"),
+                                        overlay.backing().piece(),
+                                        overlay.backing().state().isEmpty() ? "" : ", at the same moment,"));
             }
         }
         return overlays.isEmpty() ? Optional.empty() : Optional.of(new LiveRestore(host, stored, guest, overlays));
@@ -78,8 +80,8 @@ final class LiveRestore {
      * @return false if they are, and the guest has not started because QEMU has not reached the agent
      */
     boolean run(boolean isNew) throws IOException {
-        try (NbdServer server =
-                ServedDisk.serveAll(host, stored, overlays.getFirst().backing().socket(), monitor)) {
+        ServedDisk first = overlays.getFirst().backing();
+        try (NbdServer server = ServedDisk.serveAll(host, stored, first.piece(), first.socket(), monitor)) {
             if (!host.isActive(uuid)) {
                 // Applies to this run only; the stored definition keeps its own policy.
                 guest.pauseOnDiskErrors();
