@@ -9,10 +9,13 @@ import io.holdfast.agent.service.AgentFixture;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
 import io.holdfast.chunk.ClientVisibleFrames;
+import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.memory.MemoryChunkStore;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 
@@ -22,6 +25,15 @@ abstract class LibvirtMachine {
 
     /** Runs before the storage reads a frame. */
     static volatile Fault beforeRead = () -> {};
+
+    /** Runs before the storage commits a piece. */
+    static volatile Fault beforeCommit = () -> {};
+
+    /** The chunks that the storage was sent. */
+    static final Set<ChunkId> SENT = ConcurrentHashMap.newKeySet();
+
+    /** The chunks that the storage does not find until they are sent again. */
+    static final Set<ChunkId> LOST = ConcurrentHashMap.newKeySet();
 
     static ClientMachine host;
     static Process daemon;
@@ -41,6 +53,27 @@ abstract class LibvirtMachine {
                         public byte[] read(ChunkId id) throws IOException {
                             beforeRead.strike();
                             return super.read(id);
+                        }
+
+                        @Override
+                        public void appendPiece(byte[] frame) throws IOException {
+                            beforeCommit.strike();
+                            super.appendPiece(frame);
+                        }
+
+                        @Override
+                        public int append(byte[] frame, int offset, int length) throws IOException {
+                            int number = super.append(frame, offset, length);
+                            if (kind(number) == FrameKind.DATA) {
+                                SENT.add(id(number));
+                                LOST.remove(id(number));
+                            }
+                            return number;
+                        }
+
+                        @Override
+                        public int number(ChunkId id) {
+                            return LOST.contains(id) ? -1 : super.number(id);
                         }
                     };
         });

@@ -12,6 +12,7 @@ import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.agent.stream.StreamMethod;
 import io.holdfast.standard.DatabaseNames;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.transport.wire.RpcErrors;
 import java.io.IOException;
@@ -32,6 +33,9 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
     private static final String FORMAT_PARAM = "format";
     private static final String DISK_PARAM = "disk";
 
+    /** Selects a state of a continuous backup; {@link Restore} applies it. */
+    static final String UNTIL_PARAM = "until";
+
     /** The note that marks a qcow2 file backed up as raw bytes. */
     private static final String INNER_FORMAT_KEY = "contains";
 
@@ -48,7 +52,7 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
     @Override
     public Parameters targetParameters() {
         return StreamMethod.restoreParameters(
-                List.of(Flag.WARM.word(), Flag.GUARDED.word()), List.of(FORMAT_PARAM, DISK_PARAM));
+                List.of(Flag.WARM.word(), Flag.GUARDED.word()), List.of(FORMAT_PARAM, DISK_PARAM, UNTIL_PARAM));
     }
 
     private QemuImage image(Identifier identifier) {
@@ -137,12 +141,22 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
     @Override
     public Loader load(Identifier output) {
         QemuImage image = image(output);
+        requireValidMoment(output);
         return stored -> {
             String stream = selectStream(stored, output.param(DISK_PARAM));
             try (WarmDisks warm = new WarmDisks(home, name() + "://" + image.path(), stored)) {
                 return restore(stored, stream, image, warm, output);
             }
         };
+    }
+
+    /** A malformed moment would select the newest state. */
+    static void requireValidMoment(Identifier output) {
+        if (output.param(UNTIL_PARAM).isPresent()
+                && RestoreSpec.of(output).until().isEmpty()) {
+            throw RpcErrors.refused(
+                    "Refused " + output + ": 'until' is not a time", "Write until:2027-01-05T14:31:00Z");
+        }
     }
 
     private static String selectStream(StoredDump stored, Optional<String> chosen) throws JobFailed {

@@ -6,6 +6,7 @@ import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.DumpWriter;
 import io.holdfast.agent.stream.ImageSize;
 import io.holdfast.agent.stream.StoredDump;
+import io.holdfast.chunk.ChunkId;
 import io.holdfast.standard.Sha256;
 import java.io.IOException;
 import java.io.InputStream;
@@ -18,7 +19,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -26,11 +26,15 @@ import java.util.stream.Stream;
  * One backup of a libvirt guest. A running guest's disks are read from a {@link GuestSnapshot}, which also starts a libvirt
  * <em>checkpoint</em>: a dirty bitmap in each qcow2 image. The backup notes that checkpoint and each image's identity. The next one
  * reads only dirty blocks if both still match, and everything otherwise.
+ *
+ * <p>A {@link GuestFollower} has checkpoints of its own, and each bitmap records all writes since its checkpoint. So a backup may build
+ * on any stored dump whose checkpoint libvirt still has, and neither kind of job depends on what the other commits.
  */
 final class GuestBackup {
     static final String DEFINITION_FILE = "guest.xml";
     static final String AUTOSTART_KEY = "autostart";
-    private static final String CHECKPOINT_KEY = "checkpoint";
+    static final String CHECKPOINT_KEY = "checkpoint";
+    static final String NO_BITMAP = "no dirty bitmap leads from the previous backup to this one";
     private static final String PREVIOUS_CHECKPOINT_KEY = "previous-checkpoint";
 
     /** Devices with data that no backup has. A source accepts that with {@code skip:ELEMENT}. */
@@ -44,6 +48,7 @@ final class GuestBackup {
 
     private final LibvirtHost host;
     private final GuestSightings sightings;
+    private final FollowedGuest followed;
     private final String uuid;
     private final DumpWriter dump;
     private final JobMonitor monitor;
@@ -51,6 +56,7 @@ final class GuestBackup {
     GuestBackup(LibvirtHost host, Path home, String uuid, DumpWriter dump) {
         this.host = host;
         this.sightings = new GuestSightings(host, home);
+        this.followed = new FollowedGuest(home, uuid);
         this.uuid = uuid;
         this.dump = dump;
         this.monitor = dump.monitor();
@@ -62,7 +68,39 @@ final class GuestBackup {
      */
     void run(Set<String> skipped, boolean trackChanges) throws IOException {
         GuestPower.awaitBoot(host, uuid, monitor);
-        String xml = host.virsh("dumpxml", uuid, "--inactive", "--security-info");
+        Guest guest = addAllButDisks(skipped);
+        boolean isFollowed = trackChanges && followed.isRecent();
+        if (guest.disks().isEmpty()) {
+            monitor.say("libvirt", "the guest has no disk to back up");
+        } else if (!guest.isOff()) {
+            readRunning(guest.live(), guest.disks(), trackChanges, isFollowed);
+        } else {
+            readShutOff(guest.disks());
+            if (!isFollowed) {
+                // No later backup can build on a checkpoint from before this one.
+                new GuestCheckpoints(host, uuid, trackableImages(guest.disks()), monitor).removeAllOffline();
+            }
+        }
+    }
+
+    /**
+     * A guest as it was found.
+     *
+     * @param xml its stored definition
+     * @param disks those that are to be read
+     */
+    record Guest(String xml, GuestDefinition live, List<GuestDefinition.Disk> disks) {
+        boolean isOff() {
+            return live.value("@id").isEmpty();
+        }
+    }
+
+    String definition() throws IOException {
+        return host.virsh("dumpxml", uuid, "--inactive", "--security-info");
+    }
+
+    Guest addAllButDisks(Set<String> skipped) throws IOException {
+        String xml = definition();
         GuestDefinition live = new GuestDefinition(host.virsh("dumpxml", uuid));
         List<GuestDefinition.Disk> disks = live.disks().stream()
                 .filter(disk -> !skipped.contains(disk.name()))
@@ -78,21 +116,13 @@ final class GuestBackup {
                 addState(kind, file.get());
             }
         }
-        boolean isOff = live.value("@id").isEmpty();
-        if (isOff) {
+        Guest guest = new Guest(xml, live, disks);
+        if (guest.isOff()) {
             sightings.judge(uuid).noteIn(dump);
         } else {
             sightings.noteRunning(uuid);
         }
-        if (disks.isEmpty()) {
-            monitor.say("libvirt", "the guest has no disk to back up");
-        } else if (isOff) {
-            readShutOff(disks);
-            // No later backup can build on a checkpoint from before this one.
-            new GuestCheckpoints(host, uuid, trackableImages(disks), monitor).removeAllOffline();
-        } else {
-            readRunning(live, disks, trackChanges);
-        }
+        return guest;
     }
 
     private void addState(GuestStateFile kind, Path file) throws IOException {
@@ -152,45 +182,64 @@ final class GuestBackup {
         }
     }
 
-    private void readRunning(GuestDefinition live, List<GuestDefinition.Disk> disks, boolean trackChanges)
+    private void readRunning(
+            GuestDefinition live, List<GuestDefinition.Disk> disks, boolean trackChanges, boolean isFollowed)
             throws IOException {
         GuestSnapshot snapshot = new GuestSnapshot(host, live, disks, monitor);
         snapshot.abortLeftover();
         Optional<StoredDump> before = dump.incremental() ? dump.previousDump() : Optional.empty();
-        Function<String, Optional<String>> noted = key -> before.flatMap(earlier -> earlier.note(key));
+        Optional<String> previous = checkpointOf(before).filter(_ -> trackChanges);
         Map<String, QemuImage> images = trackableImages(disks);
-        Optional<String> since = new GuestCheckpoints(host, uuid, images, monitor)
+        List<String> kept = new GuestCheckpoints(host, uuid, images, monitor)
                 .keepOnly(
-                        noted.apply(CHECKPOINT_KEY).filter(_ -> trackChanges),
+                        name -> previous.equals(Optional.of(name)) || (isFollowed && GuestCheckpoints.isOfState(name)),
                         Stream.of(CHECKPOINT_KEY, PREVIOUS_CHECKPOINT_KEY)
-                                .map(noted)
-                                .flatMap(Optional::stream)
+                                .flatMap(key -> before.flatMap(earlier -> earlier.note(key)).stream())
                                 .toList());
+        // The newest state leaves the least to read, and no state is taken during this backup.
+        Optional<ChunkId> state = followed.newestPiece().filter(_ -> isFollowed && dump.incremental());
+        Optional<StoredDump> base = Stream.of(
+                        state.isPresent() ? dump.dumpIn(state.get()) : Optional.<StoredDump>empty(), before)
+                .filter(earlier -> checkpointOf(earlier).filter(kept::contains).isPresent())
+                .flatMap(Optional::stream)
+                .findFirst();
         Map<String, String> tracked = trackChanges ? identities(images) : Map.of();
-        Set<String> unbroken = tracked.keySet().stream()
-                .filter(disk -> since.isPresent() && noted.apply(disk).equals(Optional.ofNullable(tracked.get(disk))))
-                .collect(Collectors.toSet());
         String checkpoint = GuestCheckpoints.newName();
         try (snapshot) {
-            snapshot.take(checkpoint, tracked.keySet(), since.orElse(""), unbroken);
+            snapshot.take(checkpoint, tracked.keySet(), checkpointOf(base).orElse(""), sameImages(base, tracked));
             for (GuestDefinition.Disk disk : disks) {
                 String fullReadReason = tracked.containsKey(disk.name())
-                        ? "no dirty bitmap leads from the previous backup to this one"
+                        ? NO_BITMAP
                         : trackChanges
                                 ? "only a qcow2 image of version 3 can keep a dirty bitmap"
                                 : "the source says checkpoints:no";
-                read(snapshot, disk.name(), before, fullReadReason);
+                var _ = read(snapshot, disk.name(), base, fullReadReason);
             }
         }
         if (!tracked.isEmpty()) {
             dump.addNote(CHECKPOINT_KEY, checkpoint);
         }
-        since.ifPresent(name -> dump.addNote(PREVIOUS_CHECKPOINT_KEY, name));
+        previous.filter(kept::contains).ifPresent(name -> dump.addNote(PREVIOUS_CHECKPOINT_KEY, name));
         tracked.forEach(dump::addNote);
     }
 
-    /** @param fullReadReason logged if the snapshot has no bitmap for this disk */
-    private void read(GuestSnapshot snapshot, String disk, Optional<StoredDump> before, String fullReadReason)
+    static Optional<String> checkpointOf(Optional<StoredDump> stored) {
+        return stored.flatMap(earlier -> earlier.note(CHECKPOINT_KEY));
+    }
+
+    /** The disks whose image is the one that a dump was read from. */
+    static Set<String> sameImages(Optional<StoredDump> base, Map<String, String> identities) {
+        return identities.keySet().stream()
+                .filter(disk ->
+                        base.flatMap(earlier -> earlier.note(disk)).equals(Optional.ofNullable(identities.get(disk))))
+                .collect(Collectors.toSet());
+    }
+
+    /**
+     * @param fullReadReason logged if the snapshot has no bitmap for this disk
+     * @return whether only changed blocks were read
+     */
+    boolean read(GuestSnapshot snapshot, String disk, Optional<StoredDump> before, String fullReadReason)
             throws IOException {
         String stream = disk + ImageRestorer.STREAM_SUFFIX;
         try (NbdClient blocks = snapshot.open(disk)) {
@@ -201,11 +250,12 @@ final class GuestBackup {
             String reason = snapshot.hasBitmap(disk) ? "its size has changed" : fullReadReason;
             monitor.say(disk, incremental ? "only changed blocks are read" : "read in full: " + reason);
             dump.addImage(stream, blocks, before.filter(_ -> incremental));
+            return incremental;
         }
     }
 
     /** The images that can keep a dirty bitmap, by disk. */
-    private Map<String, QemuImage> trackableImages(List<GuestDefinition.Disk> disks) throws IOException {
+    Map<String, QemuImage> trackableImages(List<GuestDefinition.Disk> disks) throws IOException {
         Map<String, QemuImage> images = new HashMap<>();
         for (GuestDefinition.Disk disk : disks) {
             Optional<QemuImage> image = image(disk);
@@ -217,7 +267,7 @@ final class GuestBackup {
     }
 
     /** Returns an identity for each disk's image. Bitmap names cannot serve, because all images of a guest share them. */
-    private static Map<String, String> identities(Map<String, QemuImage> images) throws IOException {
+    static Map<String, String> identities(Map<String, QemuImage> images) throws IOException {
         Map<String, String> identities = new HashMap<>();
         for (Map.Entry<String, QemuImage> image : images.entrySet()) {
             Path path = image.getValue().path();

@@ -7,9 +7,9 @@ import java.nio.file.Files;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Predicate;
 
 /**
  * Removes Holdfast's checkpoints of one guest, and their dirty bitmaps: each slows writes and blocks snapshots. libvirt forgets
@@ -20,15 +20,26 @@ import java.util.UUID;
 record GuestCheckpoints(LibvirtHost host, String uuid, Map<String, QemuImage> images, JobMonitor monitor) {
     private static final String NAME_PREFIX = "holdfast-";
 
+    private static final String STATE_PREFIX = NAME_PREFIX + "state-";
+
     static String newName() {
         return NAME_PREFIX + UUID.randomUUID();
     }
 
-    private static boolean isOurs(String name) {
-        return name.matches(NAME_PREFIX + "[-0-9a-f]+");
+    static String newStateName() {
+        return STATE_PREFIX + UUID.randomUUID();
     }
 
-    private List<String> listOwnCheckpoints() throws IOException {
+    /** Whether a continuous job has made the checkpoint. */
+    static boolean isOfState(String name) {
+        return name.startsWith(STATE_PREFIX);
+    }
+
+    private static boolean isOurs(String name) {
+        return name.matches(NAME_PREFIX + "(state-)?[-0-9a-f]+");
+    }
+
+    List<String> listOwnCheckpoints() throws IOException {
         return host.virsh("checkpoint-list", uuid, "--name")
                 .lines()
                 .map(String::strip)
@@ -37,26 +48,26 @@ record GuestCheckpoints(LibvirtHost host, String uuid, Map<String, QemuImage> im
     }
 
     /**
-     * Removes all checkpoints except the wanted one from a running guest.
+     * Removes all checkpoints except the wanted ones from a running guest.
      *
      * @param previous the checkpoints that the previous backup left; needed because QEMU writes a bitmap to its image only when
      *     the guest stops
-     * @return the wanted checkpoint, if libvirt has it
+     * @return the wanted checkpoints that libvirt has
      */
-    Optional<String> keepOnly(Optional<String> wanted, List<String> previous) throws IOException {
+    List<String> keepOnly(Predicate<String> wanted, List<String> previous) throws IOException {
         List<String> listed = listOwnCheckpoints();
-        Optional<String> kept = wanted.filter(listed::contains);
+        List<String> kept = listed.stream().filter(wanted).toList();
         Set<String> forgotten = new LinkedHashSet<>(previous);
         forgotten.removeAll(listed);
         for (String name : listed) {
-            if (!kept.equals(Optional.of(name)) && !delete(name)) {
+            if (!kept.contains(name) && !delete(name)) {
                 forgotten.add(name);
             }
         }
         for (Map.Entry<String, QemuImage> image : images.entrySet()) {
             Set<String> orphans = new LinkedHashSet<>(forgotten);
             orphans.addAll(image.getValue().bitmaps(monitor));
-            kept.ifPresent(orphans::remove);
+            kept.forEach(orphans::remove);
             orphans.removeIf(name -> !isOurs(name));
             for (String name : orphans) {
                 deleteOrphan(image.getKey(), name);

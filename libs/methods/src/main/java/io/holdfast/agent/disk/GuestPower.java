@@ -45,18 +45,29 @@ public final class GuestPower {
      * drops the event, and no later backup can freeze the guest.
      */
     static void awaitBoot(LibvirtHost host, String uuid, JobMonitor monitor) throws IOException {
-        Long started = STARTS.remove(uuid);
-        if (started == null || System.nanoTime() - started >= host.bootTimeout().toNanos()) {
-            return;
+        if (isBooting(host, uuid)) {
+            monitor.say("libvirt", "the guest was started recently, so the backup waits for its boot");
+            do {
+                LibvirtHost.pause(monitor);
+            } while (isBooting(host, uuid));
         }
-        monitor.say("libvirt", "the guest was started recently, so the backup waits for its boot");
-        while (System.nanoTime() - started < host.bootTimeout().toNanos()
+    }
+
+    /** Whether {@link #awaitBoot} would wait. */
+    static boolean isBooting(LibvirtHost host, String uuid) throws IOException {
+        Long started = STARTS.get(uuid);
+        if (started == null) {
+            return false;
+        }
+        boolean isBooting = System.nanoTime() - started < host.bootTimeout().toNanos()
                 && host.state(uuid).equals(LibvirtHost.RUNNING)
                 && new GuestDefinition(host.virsh("dumpxml", uuid))
                         .value(GuestSnapshot.GUEST_AGENT_XPATH)
-                        .equals("disconnected")) {
-            LibvirtHost.pause(monitor);
+                        .equals("disconnected");
+        if (!isBooting) {
+            STARTS.remove(uuid, started);
         }
+        return isBooting;
     }
 
     /**

@@ -19,6 +19,7 @@ import java.util.stream.Collectors;
  */
 final class GuestSnapshot implements AutoCloseable {
     private static final String BITMAP_PREFIX = "holdfast-changes-";
+    private static final int SCAN_BYTES = 1 << 30;
     static final String GUEST_AGENT_XPATH = "devices/channel/target[@name='org.qemu.guest_agent.0']/@state";
 
     private final LibvirtHost host;
@@ -62,19 +63,25 @@ final class GuestSnapshot implements AutoCloseable {
                 monitor.say(
                         "libvirt", "the guest is paused or has no guest agent, so the backup is only crash-consistent");
             }
-            try {
-                begin(checkpoint, tracked, sinceCheckpoint, wanted);
-            } catch (JobFailed e) {
-                if (wanted.isEmpty()) {
-                    throw e;
-                }
-                monitor.say("libvirt", "the dirty bitmaps are not used: " + e.getMessage());
-                begin(checkpoint, tracked, sinceCheckpoint, Set.of());
-            }
+            takeUnfrozen(checkpoint, tracked, sinceCheckpoint, wanted);
         } finally {
             if (freezes) {
                 thaw();
             }
+        }
+    }
+
+    /** Like {@link #take}, without involving the guest. */
+    void takeUnfrozen(String checkpoint, Set<String> tracked, String sinceCheckpoint, Set<String> wanted)
+            throws IOException {
+        try {
+            begin(checkpoint, tracked, sinceCheckpoint, wanted);
+        } catch (JobFailed e) {
+            if (wanted.isEmpty()) {
+                throw e;
+            }
+            monitor.say("libvirt", "the dirty bitmaps are not used: " + e.getMessage());
+            begin(checkpoint, tracked, sinceCheckpoint, Set.of());
         }
     }
 
@@ -158,6 +165,18 @@ final class GuestSnapshot implements AutoCloseable {
     /** Whether the disk's export tells which blocks have changed. */
     boolean hasBitmap(String disk) {
         return incrementalDisks.contains(disk);
+    }
+
+    /** False only if the disk's bitmap is clean. */
+    boolean mayHaveChanged(String disk) throws IOException {
+        try (NbdClient blocks = open(disk)) {
+            for (long at = 0; at < blocks.size(); at += SCAN_BYTES) {
+                if (blocks.mayHaveChanged(at, (int) Math.min(SCAN_BYTES, blocks.size() - at))) {
+                    return true;
+                }
+            }
+            return false;
+        }
     }
 
     NbdClient open(String disk) throws IOException {

@@ -3,6 +3,7 @@ package io.holdfast.agent.disk;
 import io.holdfast.agent.method.Parameters;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.piece.StateSeries;
 import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.agent.stream.StreamMethod;
 import io.holdfast.agent.stream.UndoFolder;
@@ -15,12 +16,12 @@ import io.holdfast.transport.wire.RpcErrors;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -33,9 +34,7 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
     private static final String SKIP_PARAM = "skip";
     private static final String FOLDER_PARAM = "folder";
     private static final String CHECKPOINTS_PARAM = "checkpoints";
-
-    /** Guests being backed up. A second job would abort the first one's libvirt job as a leftover. */
-    private static final Set<String> BUSY_GUESTS = ConcurrentHashMap.newKeySet();
+    private static final Duration STATE_INTERVAL = Duration.ofMinutes(1);
 
     @Override
     public String name() {
@@ -56,7 +55,7 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
                         Flag.WARM.word(),
                         Flag.START.word(),
                         Flag.TEST.word()),
-                List.of(SKIP_PARAM, CHECKPOINTS_PARAM, FOLDER_PARAM));
+                List.of(SKIP_PARAM, CHECKPOINTS_PARAM, FOLDER_PARAM, DiskMethod.UNTIL_PARAM));
     }
 
     private String guestName(Identifier identifier) {
@@ -94,34 +93,54 @@ public record LibvirtMethod(String version, Path home) implements StreamMethod {
             return failPattern(new SourcePattern(Source.of(input).orElseThrow()));
         }
         String name = guestName(input);
-        Set<String> skipped = input.params().stream()
+        boolean trackChanges = tracksChanges(input);
+        return dump -> {
+            LibvirtHost host = new LibvirtHost(home);
+            String uuid = host.requireGuestUuid(name);
+            try (GuestLock _ = GuestLock.await(uuid, dump.monitor())) {
+                new GuestBackup(host, home, uuid, dump).run(skipped(input), trackChanges);
+            }
+        };
+    }
+
+    @Override
+    public Transfer follow(Backup backup) {
+        String name = guestName(backup.input());
+        if (!tracksChanges(backup.input())) {
+            throw RpcErrors.refused(
+                    "Guest " + name + " cannot be protected continuously without checkpoints",
+                    "Remove checkpoints:no from its source");
+        }
+        return (storage, monitor) -> {
+            try (GuestFollower follower =
+                    new GuestFollower(home, name, skipped(backup.input()), backup, storage, monitor)) {
+                return new StateSeries(backup.piece(), backup.keys(), storage, monitor).run(STATE_INTERVAL, follower);
+            }
+        };
+    }
+
+    private static Set<String> skipped(Identifier input) {
+        return input.params().stream()
                 .filter(param -> param instanceof Identifier.Param.KeyValue pair
                         && pair.key().equals(SKIP_PARAM))
                 .map(Identifier.Param::value)
                 .collect(Collectors.toSet());
+    }
+
+    private static boolean tracksChanges(Identifier input) {
         String checkpoints = input.param(CHECKPOINTS_PARAM).orElse("yes");
         if (!List.of("yes", "no").contains(checkpoints)) {
             throw RpcErrors.refused(
                     "Refused " + input + ": 'checkpoints' is neither yes nor no",
                     "Write libvirt://NAME?checkpoints:no");
         }
-        return dump -> {
-            LibvirtHost host = new LibvirtHost(home);
-            String uuid = host.requireGuestUuid(name);
-            if (!BUSY_GUESTS.add(uuid)) {
-                throw new JobFailed("Another job is backing up guest " + name + ". Wait until it finishes");
-            }
-            try {
-                new GuestBackup(host, home, uuid, dump).run(skipped, checkpoints.equals("yes"));
-            } finally {
-                BUSY_GUESTS.remove(uuid);
-            }
-        };
+        return checkpoints.equals("yes");
     }
 
     @Override
     public Loader load(Identifier output) {
         String name = guestName(output);
+        DiskMethod.requireValidMoment(output);
         Optional<String> folder = output.param(FOLDER_PARAM);
         if (folder.filter(path -> !path.matches("/\\P{Cntrl}*")).isPresent()) {
             throw RpcErrors.refused(

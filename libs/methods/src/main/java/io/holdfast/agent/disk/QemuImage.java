@@ -12,6 +12,7 @@ import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
@@ -65,6 +66,28 @@ record QemuImage(Path path, String format) {
                 .toList();
     }
 
+    /** Whether a bitmap has recorded every write to an image that is closed. One that a crash has left in use has not. */
+    boolean hasIntactBitmap(String name, JobMonitor monitor) throws IOException {
+        return formatDetails(monitor).optional("bitmaps").map(JsonView::list).orElse(List.of()).stream()
+                .filter(bitmap -> bitmap.string("name").equals(name))
+                .anyMatch(bitmap -> bitmap.list("flags").stream()
+                        .map(JsonView::string)
+                        .toList()
+                        .equals(List.of("auto")));
+    }
+
+    /** The {@link #backingChain}, and the external data files of its images. */
+    List<Path> allFiles(JobMonitor monitor) throws IOException {
+        List<Path> files = new ArrayList<>();
+        for (JsonView image : info(monitor, "--backing-chain").list()) {
+            files.add(Path.of(image.string("filename")));
+            image.optional("format-specific")
+                    .flatMap(specific -> specific.get("data").optional("data-file"))
+                    .ifPresent(file -> files.add(Path.of(file.string())));
+        }
+        return files;
+    }
+
     /** This image and its backing files. */
     List<Path> backingChain(JobMonitor monitor) throws IOException {
         if (format.equals(RAW_FORMAT)) {
@@ -93,24 +116,33 @@ record QemuImage(Path path, String format) {
 
     /** QEMU's image lock refuses an image that a guest has open, and keeps one from starting meanwhile. */
     void read(JobMonitor monitor, Use action) throws IOException {
-        serve(List.of("--read-only"), monitor, action);
+        serve(List.of("--read-only", "--format=" + format, path.toString()), Optional.empty(), monitor, action);
+    }
+
+    /** Reads without a lock, so that the guest can start meanwhile. The caller must notice writes. */
+    void readUnlocked(Optional<String> bitmap, JobMonitor monitor, Use action) throws IOException {
+        List<String> arguments = new ArrayList<>(List.of("--read-only", "--image-opts"));
+        bitmap.ifPresent(name -> arguments.add("--bitmap=" + name));
+        arguments.add("driver=%s,force-share=on,file.driver=file,file.filename=%s"
+                .formatted(format, path.toString().replace(",", ",,")));
+        serve(arguments, bitmap, monitor, action);
     }
 
     void write(JobMonitor monitor, Use action) throws IOException {
-        serve(List.of("--cache=writeback"), monitor, disk -> {
+        serve(List.of("--cache=writeback", "--format=" + format, path.toString()), Optional.empty(), monitor, disk -> {
             action.accept(disk);
             disk.flush();
         });
     }
 
-    private void serve(List<String> options, JobMonitor monitor, Use action) throws IOException {
+    private void serve(List<String> arguments, Optional<String> bitmap, JobMonitor monitor, Use action)
+            throws IOException {
         Path folder = Files.createTempDirectory("holdfast-nbd-");
         Path socket = folder.resolve("socket");
-        try (RunningProgram server = ExternalProgram.of("qemu-nbd", "--format=" + format, "--socket=" + socket)
-                .and(options)
-                .and(path.toString())
+        try (RunningProgram server = ExternalProgram.of("qemu-nbd", "--socket=" + socket)
+                .and(arguments)
                 .start(monitor)) {
-            try (NbdClient disk = connect(server, socket, monitor)) {
+            try (NbdClient disk = connect(server, socket, bitmap, monitor)) {
                 action.accept(disk);
             }
             server.finish(); // qemu-nbd exits when its only client disconnects
@@ -120,11 +152,12 @@ record QemuImage(Path path, String format) {
         }
     }
 
-    private NbdClient connect(RunningProgram server, Path socket, JobMonitor monitor) throws IOException {
+    private NbdClient connect(RunningProgram server, Path socket, Optional<String> bitmap, JobMonitor monitor)
+            throws IOException {
         while (server.isAlive()) {
             monitor.checkCancelled();
             try {
-                return NbdClient.connect(socket, "", path.toString(), Optional.empty());
+                return NbdClient.connect(socket, "", path.toString(), bitmap);
             } catch (SocketException notYet) {
                 LockSupport.parkNanos(Duration.ofMillis(10).toNanos());
             } catch (IOException e) {
