@@ -18,11 +18,15 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Random;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
@@ -81,6 +85,42 @@ class ManifestTest {
         List<ManifestEntry> entries = new ArrayList<>();
         new ManifestReader(nodes).entries(directory).forEach(entries::add);
         return entries;
+    }
+
+    @Test
+    void aPatchedDirectoryHasTheChangedEntries_andReadsOnlyTheirParts() throws IOException {
+        Random random = new Random(5);
+        ManifestWriter writer = new ManifestWriter(nodes, new ManifestWriter.Limits(4, 3, 7, 20, 2000, 100));
+        ManifestReader reader = new ManifestReader(nodes);
+        FileAttributes plain =
+                new FileAttributes(0644, 0, 0, "", "", new Timestamp(0, 0), 0, Collections.emptySortedMap());
+        NavigableMap<byte[], ManifestEntry> wanted = new TreeMap<>(Arrays::compareUnsigned);
+        Reference directory = writer.writeDirectory(List.of());
+        for (int round = 0; round < 300; round++) {
+            NavigableMap<byte[], Optional<ManifestEntry>> changes = new TreeMap<>(Arrays::compareUnsigned);
+            for (int i = 0; i < 3; i++) {
+                byte[] name = ("f" + random.nextInt(200)).getBytes(StandardCharsets.UTF_8);
+                List<Reference> chunks = random.longs(1 + random.nextInt(9))
+                        .mapToObj(nodes::chunk)
+                        .toList();
+                boolean removes = random.nextInt(300) < round;
+                changes.put(
+                        name,
+                        removes
+                                ? Optional.empty()
+                                : Optional.of(ManifestEntry.file(name, plain, 99, 0, List.of(), chunks, 0)));
+            }
+            changes.forEach((name, entry) -> wanted.compute(name, (_, _) -> entry.orElse(null)));
+            nodes.opened = 0;
+
+            directory = writer.patchDirectory(reader, directory, changes).orElseThrow();
+
+            assertThat(nodes.opened).isLessThanOrEqualTo(1 + 2 * changes.size());
+            assertThat(read(directory)).containsExactlyElementsOf(wanted.values());
+            for (byte[] name : changes.keySet()) {
+                assertThat(reader.find(directory, name)).isEqualTo(Optional.ofNullable(wanted.get(name)));
+            }
+        }
     }
 
     /** Two bytes each, and some hundred in memory: 4 MiB of them would end an agent. */

@@ -16,6 +16,7 @@ public final class ChangeTally {
     private final LongStream.Builder addedPlain = LongStream.builder();
     private final LongStream.Builder addedEncrypted = LongStream.builder();
     private long addedAndRemoved;
+    private long newEncrypted;
 
     /** @param looksEncrypted tests a path of the newer backup */
     public ChangeTally(Predicate<byte[]> looksEncrypted) {
@@ -51,6 +52,7 @@ public final class ChangeTally {
         long[] removedIds = removed.build().sorted().toArray();
         BitSet renamed = new BitSet();
         long encrypted = countUnmatched(addedEncrypted, removedIds, renamed);
+        newEncrypted = encrypted;
         long plain = countUnmatched(addedPlain, removedIds, renamed);
         int deleted = removedIds.length - renamed.cardinality();
         return counts.setAdded(plain + encrypted)
@@ -59,6 +61,11 @@ public final class ChangeTally {
                 // New encrypted files are harmless unless others have vanished.
                 .setEncrypted(counts.getEncrypted() + Math.min(encrypted, deleted))
                 .build();
+    }
+
+    /** After {@link #result}: how many of the added files look encrypted. */
+    public long newEncrypted() {
+        return newEncrypted;
     }
 
     /** Matches added ids against the sorted {@code removedIds}, marks those in {@code matched}, and counts the rest. */

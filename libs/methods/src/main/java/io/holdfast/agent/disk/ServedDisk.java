@@ -1,8 +1,8 @@
 package io.holdfast.agent.disk;
 
-import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.files.BlockFile;
 import io.holdfast.agent.nbd.NbdServer;
+import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.agent.stream.StoredImage;

@@ -9,6 +9,7 @@ import io.holdfast.agent.piece.PieceWriter;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.chunk.Reference;
 import io.holdfast.common.TempFileFolder;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
@@ -26,6 +27,7 @@ import java.time.InstantSource;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import org.slf4j.Logger;
@@ -86,6 +88,24 @@ public final class BackupJob {
             sources = List.copyOf(sources);
             mounted = List.copyOf(mounted);
         }
+
+        /** Returns a copy that takes no file for unchanged. */
+        Spec rereading() {
+            return new Spec(
+                    job,
+                    epoch,
+                    record,
+                    source,
+                    false,
+                    chunking,
+                    sources,
+                    rules,
+                    mounted,
+                    cacheFolder,
+                    workers,
+                    beside,
+                    isSystem);
+        }
     }
 
     /**
@@ -138,6 +158,17 @@ public final class BackupJob {
 
         /** Receives each entry of the piece. */
         default void stored(FolderInProgress folder, ManifestEntry entry) {}
+
+        /** Whether the piece has all of the source, so that what it lacks did not exist. */
+        default boolean isComplete() {
+            return equals(ALL);
+        }
+
+        /** Writes a folder of which more is known than these entries; empty if they are all. */
+        default Optional<Reference> merge(FolderInProgress folder, List<ManifestEntry> entries, PieceWriter.Lane lane)
+                throws IOException {
+            return Optional.empty();
+        }
     }
 
     /** Lets a test act between two steps. */
@@ -246,7 +277,8 @@ public final class BackupJob {
                 FileCacheWriter cacheWriter = new FileCacheWriter(newCache, partFile);
                 Pass walk = new Pass(
                         spec, source, storage.incarnation(), view, lostChunks, monitor, clock, selection, hook);
-                BackupTreeReader tree = new BackupTreeReader(walk, scanner, known, cacheWriter, summary);
+                BackupTreeReader tree = new BackupTreeReader(
+                        walk, scanner, known, Optional.of(new BackupTreeReader.Records(cacheWriter, summary)));
                 switch (new PieceWriter(piece, keys, storage, monitor, cacheWriter).write(tree)) {
                     case PieceWriter.Committed done -> {
                         commitCache(newCache, cacheFile, done.header());
@@ -293,7 +325,7 @@ public final class BackupJob {
     }
 
     /** Names one cache file per source and dedup domain. */
-    private static String cacheName(FileCache.Key key) {
+    static String cacheName(FileCache.Key key) {
         MessageDigest digest = Sha256.newDigest();
         digest.update(ByteBuffer.allocate(16)
                 .putLong(key.domain().getMostSignificantBits())

@@ -82,8 +82,7 @@ final class BackupTreeReader implements PieceWriter.Source {
     private final Set<ChunkId> lostChunks;
     private final FileScanner scanner;
     private final FileCacheLookup cache;
-    private final FileCacheWriter cacheWriter;
-    private final TreeSummary.Writer summary;
+    private final Optional<Records> records;
     private final IncludeFilter sources;
     private final LocalFileSystems local;
     private final MountPointTracker mounts;
@@ -112,12 +111,10 @@ final class BackupTreeReader implements PieceWriter.Source {
     /** The source folder, or the parent of a single-file source. Open during the walk. */
     private int sourceFolderFd = -1;
 
-    BackupTreeReader(
-            BackupJob.Pass pass,
-            FileScanner scanner,
-            FileCacheLookup cache,
-            FileCacheWriter cacheWriter,
-            TreeSummary.Writer summary)
+    /** What a backup keeps on this machine for the next one. */
+    record Records(FileCacheWriter cache, TreeSummary.Writer summary) {}
+
+    BackupTreeReader(BackupJob.Pass pass, FileScanner scanner, FileCacheLookup cache, Optional<Records> records)
             throws IOException {
         this.pass = pass;
         this.spec = pass.spec();
@@ -128,8 +125,7 @@ final class BackupTreeReader implements PieceWriter.Source {
         this.lostChunks = pass.lostChunks();
         this.scanner = scanner;
         this.cache = cache;
-        this.cacheWriter = cacheWriter;
-        this.summary = summary;
+        this.records = records;
         this.local = LocalFileSystems.of(spec);
         this.sources = new IncludeFilter(
                 spec.sources().stream().map(RestoreFolderManager::utf8).toList(), local::contains);
@@ -170,7 +166,7 @@ final class BackupTreeReader implements PieceWriter.Source {
             }
             FileScanner.Rules rules = spec.rules();
             // What a selection lacks may well have existed, so no exact restore must remove it.
-            if (pass.selection().equals(BackupJob.Selection.ALL)) {
+            if (pass.selection().isComplete()) {
                 writer.setExclusions(
                         new Exclusions(rules.exclude(), rules.excludeCaches(), rules.excludeLarger(), skipped.list()));
             }
@@ -207,7 +203,9 @@ final class BackupTreeReader implements PieceWriter.Source {
     @Override
     public void beforeCommit() throws IOException {
         view.requireIntact();
-        cacheWriter.writeSentFolders(_ -> false);
+        if (records.isPresent()) {
+            records.get().cache().writeSentFolders(_ -> false);
+        }
         hook.beforeCommit();
         scanner.logSummary(monitor);
         if (fileCount.sum() == 0 && excludedCount.sum() > 0) {
@@ -221,6 +219,11 @@ final class BackupTreeReader implements PieceWriter.Source {
                             + (excludedCount.sum() == 1 ? " file or folder was" : " files and folders were")
                             + " excluded by the client's settings");
         }
+    }
+
+    /** See {@link BackupJob.Result#unmounted}. */
+    List<String> unmounted() {
+        return mounts.missing();
     }
 
     BackupJob.Result result(PieceWriter.Committed piece, UUID incarnation) {
@@ -415,7 +418,7 @@ final class BackupTreeReader implements PieceWriter.Source {
                     found.isEmpty() ? Map.of() : cache.cachedFiles(folder.cachePath());
             folder.previousNodes = lostChunks.isEmpty() ? cached.get(FileCache.NODES_ENTRY) : null;
             parts.begun(folder);
-            cacheWriter.onFolderStarted(folder);
+            records.ifPresent(kept -> kept.cache().onFolderStarted(folder));
             int done = 0;
             for (byte[] name : found) {
                 monitor.checkCancelled();
@@ -736,10 +739,13 @@ final class BackupTreeReader implements PieceWriter.Source {
         private void writeFolder(FolderInProgress folder) throws IOException {
             List<ManifestEntry> entries = new ArrayList<>(folder.entriesSoFar());
             entries.sort(Comparator.comparing(ManifestEntry::name, Arrays::compareUnsigned));
-            Reference node = folder.writeNode(lane, entries);
-            folder.summarize(summary, node, entries);
+            Optional<Reference> merged = pass.selection().merge(folder, entries, lane);
+            Reference node = merged.isPresent() ? merged.get() : folder.writeNode(lane, entries);
             parts.finished(folder, node, entries);
-            cacheWriter.onFolderFinished(folder, node.id(), parts::isUnsent);
+            if (records.isPresent()) {
+                folder.summarize(records.get().summary(), node, entries);
+                records.get().cache().onFolderFinished(folder, node.id(), parts::isUnsent);
+            }
             FolderInProgress parent = folder.parent;
             if (parent == null) {
                 rootEntry = entryOf(folder, node);

@@ -68,7 +68,7 @@ public class FileScanner {
     private static final int MAX_CACHED_OWNERS = 50_000;
 
     private static final int MAX_XATTR_BYTES = 1 << 20;
-    private static final Set<String> KERNEL_FILE_SYSTEMS = Set.of(
+    static final Set<String> KERNEL_FILE_SYSTEMS = Set.of(
             "proc",
             "sysfs",
             "cgroup",

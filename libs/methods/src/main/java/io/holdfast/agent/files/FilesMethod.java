@@ -3,6 +3,7 @@ package io.holdfast.agent.files;
 import com.google.protobuf.ByteString;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.method.Parameters;
+import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.JobStorage;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.proto.v1.BackupOrder;
@@ -11,6 +12,7 @@ import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.RestoreOrder;
 import io.holdfast.agent.stream.UndoFolder;
 import io.holdfast.agent.stream.WarmCopy;
+import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Overwrite;
@@ -46,6 +48,7 @@ public final class FilesMethod implements Method {
     private final int workers;
     private final InstantSource clock;
     private final OptionalSnapshots snapshots;
+    private final FollowedFolders followed = new FollowedFolders();
 
     /**
      * @param cacheFolder an existing folder for the file caches, directly in the agent's folder for data
@@ -88,7 +91,7 @@ public final class FilesMethod implements Method {
                         Flag.WARM.word(),
                         Flag.GUARDED.word(),
                         Flag.IN_PLACE.word()),
-                List.of("overwrite", "from", "include", "without", "copy", "program"));
+                List.of("overwrite", "from", "include", "without", "until", "copy", "program"));
     }
 
     @Override
@@ -97,17 +100,35 @@ public final class FilesMethod implements Method {
         Optional<UndoFolder> undo = undoFolder(backup.order().getUndoOf());
         return (storage, monitor) -> {
             if (undo.isEmpty() && backup.order().getSnapshotIfPossible()) {
-                return outcome(snapshots.run(
-                        spec, clock, monitor, seen -> new BackupJob(spec, backup.keys(), storage, monitor, seen)));
+                return audited(
+                        snapshots.run(
+                                spec,
+                                clock,
+                                monitor,
+                                seen -> new BackupJob(spec, backup.keys(), storage, monitor, seen)),
+                        backup.keys(),
+                        storage,
+                        monitor);
             }
             BackupJob job = new BackupJob(spec, backup.keys(), storage, monitor, clock);
             if (undo.isEmpty()) {
-                return outcome(job.run());
+                return audited(job.run(), backup.keys(), storage, monitor);
             }
             try (SavedFiles files = new SavedFiles(undo.get())) {
                 return outcome(files.backUp(job));
             }
         };
+    }
+
+    /** Returns the outcome of a backup that has walked its sources, with what continuous protection had missed of them. */
+    Outcome.Builder audited(BackupJob.Result result, ClientKeys keys, JobStorage storage, JobMonitor monitor) {
+        return withChanges(outcome(result), followed.audit(keys, storage, monitor));
+    }
+
+    @Override
+    public Transfer follow(Backup backup) {
+        BackupJob.Spec spec = spec(backup);
+        return (storage, monitor) -> followed.follow(spec, backup, storage, monitor);
     }
 
     @Override
@@ -319,7 +340,7 @@ public final class FilesMethod implements Method {
         return Overwrite.valueOf(order.getOverwrite().name());
     }
 
-    static Outcome.Builder outcome(BackupJob.Result result) {
+    private static Outcome.Builder outcome(BackupJob.Result result) {
         Outcome.Builder outcome = Outcome.newBuilder()
                 .setState(Outcome.State.COMPLETED)
                 .setPieceHeader(WireCodec.bytes(result.pieceHeader()))

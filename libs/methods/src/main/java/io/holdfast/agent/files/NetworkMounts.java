@@ -110,7 +110,7 @@ public final class NetworkMounts {
                 .flatMap(path -> table.mountOf(path).stream());
     }
 
-    private static boolean isShared(String type) {
+    static boolean isShared(String type) {
         return SHARED_TYPES.contains(type) || (type.startsWith("fuse.") && !LOCAL_FUSE_TYPES.contains(type));
     }
 

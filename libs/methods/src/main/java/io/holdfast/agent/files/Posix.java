@@ -192,11 +192,11 @@ final class Posix {
     }
 
     /** A native call, which returns a negative value on failure. */
-    private interface Call {
+    interface Call {
         long invoke(SyscallBuffer arena, MemorySegment state) throws Throwable;
     }
 
-    private static long call(String name, byte[] path, Call call) throws Failure {
+    static long call(String name, byte[] path, Call call) throws Failure {
         return call(name, path, SyscallBuffer.begin(), call);
     }
 
@@ -794,7 +794,7 @@ final class Posix {
         return name.getBytes(StandardCharsets.ISO_8859_1);
     }
 
-    private static MemorySegment cString(SyscallBuffer arena, byte[] bytes) {
+    static MemorySegment cString(SyscallBuffer arena, byte[] bytes) {
         MemorySegment segment = arena.allocate(bytes.length + 1L);
         byte[] ended = Arrays.copyOf(bytes, bytes.length + 1);
         MemorySegment.copy(ended, 0, segment, JAVA_BYTE, 0, ended.length);

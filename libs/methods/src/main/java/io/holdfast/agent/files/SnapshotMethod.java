@@ -102,8 +102,11 @@ public final class SnapshotMethod implements Method {
         public Outcome.Builder run(JobStorage storage, JobMonitor monitor) throws IOException {
             Taken from = Objects.requireNonNull(taken, "no snapshot was taken");
             try {
-                return FilesMethod.outcome(
-                        new BackupJob(spec, keys, storage, monitor, from.clock()).run(from.source(), from.view()));
+                return files.audited(
+                        new BackupJob(spec, keys, storage, monitor, from.clock()).run(from.source(), from.view()),
+                        keys,
+                        storage,
+                        monitor);
             } catch (IOException e) {
                 volumes.requireIntact(); // names the cause of a failed read
                 throw e;

@@ -105,6 +105,13 @@ public final class VolumeMethod implements Method {
     }
 
     @Override
+    public Transfer follow(Backup backup) {
+        return volumeName(backup.input(), files.sourceParameters()).isEmpty()
+                ? delegate.follow(backup)
+                : Method.super.follow(backup);
+    }
+
+    @Override
     public Transfer target(Restore restore) {
         String name = isSnapshotMethod() ? "" : volumeName(restore.output(), files.targetParameters());
         if (name.isEmpty()) {

@@ -69,7 +69,7 @@ public final class ChangeCounter implements TreeDiff.Sink {
         }
     }
 
-    private static @Nullable ManifestEntry nullIfFolder(@Nullable ManifestEntry entry) {
+    static @Nullable ManifestEntry nullIfFolder(@Nullable ManifestEntry entry) {
         return entry == null || entry.type() == ManifestEntry.Type.DIRECTORY ? null : entry;
     }
 

@@ -6,6 +6,7 @@ import io.holdfast.agent.files.PathBytes;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.ManifestReader;
+import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.StoreException;
 import java.io.IOException;
@@ -117,7 +118,7 @@ public final class TreeDiff {
     }
 
     /** Recursively compares an entry of each piece without reading content. */
-    static void compareManifests(
+    public static void compareManifests(
             PieceReader older, ManifestEntry before, PieceReader newer, ManifestEntry after, Sink sink)
             throws IOException {
         PieceReader.expectComparison(older, before, newer, after);
@@ -126,8 +127,12 @@ public final class TreeDiff {
 
     /** Whether both pieces use the same key and chunking, so that equal files have equal chunks. */
     public static boolean haveComparableChunks(PieceReader older, PieceReader newer) {
-        return older.header().domain().equals(newer.header().domain())
-                && older.header().chunking().equals(newer.header().chunking());
+        return haveComparableChunks(older.header(), newer.header());
+    }
+
+    /** As for two open pieces. */
+    public static boolean haveComparableChunks(PieceHeader older, PieceHeader newer) {
+        return older.domain().equals(newer.domain()) && older.chunking().equals(newer.chunking());
     }
 
     /** Reports an entry and all below it as added. The sink may read the files. */
