@@ -84,7 +84,7 @@
       <dt>Policy</dt><dd><a href="/policies">${client.policy()}</a>, of group ${client.group()}</dd>
       <dt>Next</dt><dd>@if(plan.nextBackup() == null)none; ${PageText.of(String.valueOf(plan.idle()))}@else @template.kit.time(visit, plan.nextBackup())@endif</dd>
       @if(plan.rpo() != null)<dt>RPO</dt><dd>${plan.rpo().target()}; would lose ${PageFormat.duration(plan.rpo().seconds())} now</dd>@endif
-      @for(var wal : plan.shippedWal())<dt>WAL</dt><dd class="${wal.problem() == null ? "" : "bad"}">${wal.source()}: ${wal.words()}</dd>@endfor
+      @for(var wal : plan.continuous())<dt>Continuous</dt><dd class="${wal.problem() == null ? "" : "bad"}">${wal.source()}: ${wal.words()}</dd>@endfor
       @if(plan.rto() != null)<dt>Restore within</dt><dd>${plan.rto().target()}</dd>@endif
       @if(plan.quota() != null)<dt>Quota</dt><dd>${plan.quota().words()} used, since @template.kit.time(visit, plan.quota().since())</dd>@endif
       <dt>Catalog</dt><dd>${setUp.catalog().orElse("the default one")}</dd>

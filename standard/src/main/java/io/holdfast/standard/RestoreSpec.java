@@ -20,7 +20,7 @@ import java.util.stream.Stream;
  * @param from the folder of the backup that maps to the target, relative to the backup's root; empty for the root
  * @param include the paths to restore, relative to the backup's root; empty for everything
  * @param without the wanted sources that the backup lacks
- * @param until logs are replayed up to this moment
+ * @param until logs are replayed up to this moment, or its state is taken
  * @param grant lets the agent read another client's backup
  */
 public record RestoreSpec(
@@ -43,6 +43,12 @@ public record RestoreSpec(
 
     /** The param of the input of a dry run that stands for the restore of a backup which the client's other machine has yet to make. */
     public static final String IN_ADVANCE_PARAM = "in-advance";
+
+    /** The param of the input of a warm update that reads the checkpoint of a running job. It names its PIECE frame. */
+    public static final String CHECKPOINT_PARAM = "checkpoint";
+
+    /** The param of the input of a warm update from a continuous backup. It has the second, since 1970, of its data. */
+    public static final String AS_OF_PARAM = "as-of";
 
     private static final String OVERWRITE_KEY = "overwrite";
     private static final String FROM_KEY = "from";

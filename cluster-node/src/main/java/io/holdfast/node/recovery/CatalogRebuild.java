@@ -12,7 +12,7 @@ import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.state.PoolQueries;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.stores.CatalogRowBuilder;
-import io.holdfast.node.stores.WalCheckpoints;
+import io.holdfast.node.stores.Checkpoints;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.ExpiredPiece;
 import io.holdfast.standard.CatalogRecord;
@@ -207,7 +207,7 @@ final class CatalogRebuild {
             return true;
         }
         if (!backup || !visitor.accepts(found)) {
-            skippedBackups += WalCheckpoints.isCheckpoint(found.header()) ? 0 : 1;
+            skippedBackups += Checkpoints.isCheckpoint(found.header()) ? 0 : 1;
             return false;
         }
         if (shouldSkipVerification(found)) {

@@ -5,7 +5,7 @@ import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateResources;
 import io.holdfast.node.stores.CatalogRowBuilder;
-import io.holdfast.node.stores.WalCheckpoints;
+import io.holdfast.node.stores.Checkpoints;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.CommandEntry;
 import io.holdfast.replication.state.CommandReply;
@@ -72,8 +72,8 @@ final class StateRollForward {
     }
 
     private JobRecord job(CatalogRowBuilder.Found found, ClientResource client) {
-        if (WalCheckpoints.isCheckpoint(found.header())) {
-            return WalCheckpoints.jobOf(state, found.row()).orElseThrow();
+        if (Checkpoints.isCheckpoint(found.header())) {
+            return Checkpoints.jobOf(state, found.row()).orElseThrow();
         }
         CatalogRecord row = found.row().record();
         UUID id = found.header().job();

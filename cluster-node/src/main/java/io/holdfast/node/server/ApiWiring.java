@@ -86,7 +86,7 @@ final class ApiWiring {
                 pieces::isNeededByBackups,
                 certificates::isSigned,
                 clock,
-                client -> jobs.wal.withWalStatus(jobs.dialInListener.withConnectionStatus(client)));
+                client -> jobs.continuous.withStatus(jobs.dialInListener.withConnectionStatus(client)));
         List<Object> apis = new ArrayList<>(List.of(resources, pieces, services.jobApi));
 
         apis.add(new SiteService(
@@ -97,7 +97,7 @@ final class ApiWiring {
                 controller,
                 site.switchService,
                 services.survivors,
-                jobs.wal.arrived(),
+                jobs.continuous.arrived(),
                 status,
                 services.rehearsals,
                 site.topology,
@@ -116,7 +116,7 @@ final class ApiWiring {
                 router, stateStore, core.peerMonitor, controller, services.survivors, core.mbrFile::current, clock));
         apis.add(services.fileSearch);
         apis.add(services.plans);
-        apis.add(new RestorePointService(router::queries, pieces, jobs.wal::status, clock));
+        apis.add(new RestorePointService(router::queries, pieces, jobs.continuous::status, clock));
         apis.add(new UndoService(jobService, pieces));
         apis.add(new BrowseService(router::queries, router, core.rpcClients, pieces));
         apis.add(new ImportService(router::queries, jobService, jobs.runner, certificates, clock));

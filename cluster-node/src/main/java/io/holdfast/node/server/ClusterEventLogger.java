@@ -72,7 +72,7 @@ public final class ClusterEventLogger implements RaftHostEventListener {
     }
 
     private static Optional<String> describeJob(StateQueries queries, Optional<JobRecord> before, JobRecord job) {
-        String jobTitle = job.isContinuous() ? "WAL job" : capitalize(job.kind());
+        String jobTitle = job.isContinuous() ? "Continuous backup" : capitalize(job.kind());
         String clientName =
                 queries.client(job.client()).map(c -> LogSanitizer.of(c.name())).orElse("client " + job.client());
         String what = jobTitle + " of " + clientName;

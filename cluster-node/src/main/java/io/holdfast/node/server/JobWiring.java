@@ -2,6 +2,7 @@ package io.holdfast.node.server;
 
 import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.continuous.ContinuousJobs;
 import io.holdfast.node.init.AgentCertIssuer;
 import io.holdfast.node.jobs.DrProtectionRecorder;
 import io.holdfast.node.jobs.GuestDiscovery;
@@ -15,7 +16,6 @@ import io.holdfast.node.service.enrolment.AgentCredentialUpdater;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.Timing;
 import io.holdfast.node.stores.CatalogReplicator;
-import io.holdfast.node.wal.WalShipping;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -32,7 +32,7 @@ final class JobWiring {
     final CatalogReplicator catalogReplicator;
     final DialInListener dialInListener;
     final JobScheduler scheduler;
-    final WalShipping wal;
+    final ContinuousJobs continuous;
 
     /** {@link ServiceWiring} owns {@link #methodPush} and {@link #dialInListener}, which close before the site state machine. */
     JobWiring(
@@ -82,7 +82,7 @@ final class JobWiring {
                 dialInListener::isConnected,
                 catalogReplicator::unreachableCatalogs,
                 runner::capacityOf);
-        wal = new WalShipping(
+        continuous = new ContinuousJobs(
                 stateStore, core.rpcClients, runner, progressTracker, core.authority::serves, config.site(), clock);
     }
 }

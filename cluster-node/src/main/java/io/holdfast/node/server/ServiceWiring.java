@@ -113,7 +113,7 @@ final class ServiceWiring {
                 auditSync::healthFacts,
                 agentMonitor::healthFacts,
                 jobs.dialInListener::healthFacts,
-                jobs.wal::healthFacts,
+                jobs.continuous::healthFacts,
                 () -> PendingDomainMoves.healthFacts(stateStore.state()),
                 console::healthFacts,
                 () -> MethodHealthChecks.facts(jobs.methodPush.failures()),
@@ -161,7 +161,8 @@ final class ServiceWiring {
                 clock,
                 controller,
                 storage.keyring::fingerprintOnDisk,
-                () -> Stream.concat(jobs.scheduler.waitReasons(), jobs.runner.waitReasons()));
+                () -> Stream.concat(jobs.scheduler.waitReasons(), jobs.runner.waitReasons()),
+                jobs.continuous::replicatedCheckpoint);
         parts.own(status::close);
         rehearsals = new RehearsalRunner(
                 config,
@@ -206,13 +207,13 @@ final class ServiceWiring {
                 core.alarms,
                 audit,
                 clock);
-        Supplier<Runnable> walRounds =
-                () -> jobs.wal.newLeaderTask(core.backoff::recordActivity, jobApi::startScheduled);
+        Supplier<Runnable> continuousRounds =
+                () -> jobs.continuous.newLeaderTask(core.backoff::recordActivity, jobApi::startScheduled);
         Supplier<Runnable> history = () -> new HistoryWriter(
                 stateStore::state,
                 core.rpcClients::catalog,
                 status::stores,
-                new EvidenceWriter(jobs.wal::status, stateStore::submit),
+                new EvidenceWriter(jobs.continuous::status, stateStore::submit),
                 clock)::runRound;
         Runnable indexing = new SearchIndexScheduler(stateStore::state, fileSearch::updateIndex, clock);
         BackupResumer resumer = new BackupResumer(stateStore, jobs.runner, jobService::requireProtectionPossible);
@@ -227,8 +228,9 @@ final class ServiceWiring {
                 jobs.runner,
                 jobs.progressTracker,
                 jobService::openBackup,
-                jobs.wal::status,
-                jobs.wal::rollOver,
+                jobs.continuous::status,
+                jobs.continuous::rollOver,
+                jobs.continuous::replicatedCheckpoint,
                 pieces::ls,
                 request -> wholeApi.get().changes(request),
                 jobs.methodPush::pushHooks,
@@ -252,7 +254,7 @@ final class ServiceWiring {
                 new LeaderTask("pools", ofSeconds(1), ofSeconds(5), pools),
                 LeaderTask.of("successors", ofMillis(500), successors),
                 new LeaderTask("group-restores", ofMillis(500), ofSeconds(5), groups),
-                new LeaderTask("wal", ofMillis(500), LeaderTask.DEFAULT_IDLE_PERIOD, walRounds),
+                new LeaderTask("continuous", ofMillis(500), LeaderTask.DEFAULT_IDLE_PERIOD, continuousRounds),
                 new LeaderTask("history", ofSeconds(2), LeaderTask.DEFAULT_IDLE_PERIOD, history));
     }
 }

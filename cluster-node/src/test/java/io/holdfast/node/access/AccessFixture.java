@@ -99,7 +99,7 @@ final class AccessFixture implements ApprovalClusterAccess {
     }
 
     static PlanApi.PlanStart planStart(String plan, String to) {
-        return new PlanApi.PlanStart(RUN, plan, false, to, false, null, true, false, null, false);
+        return new PlanApi.PlanStart(RUN, plan, false, to, false, null, true, false, null, false, false);
     }
 
     /** Adds a plan with one client, named like it, and a run of it. */

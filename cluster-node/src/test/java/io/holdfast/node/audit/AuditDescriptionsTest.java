@@ -121,7 +121,7 @@ class AuditDescriptionsTest {
     void aRunOfAPlanNamesThePlanAndWhatWasDoneToIt() {
         Deed move = of(
                 NodeApi::startPlan,
-                new PlanApi.PlanStart(ID, "shop", false, "local", false, null, false, false, null, false));
+                new PlanApi.PlanStart(ID, "shop", false, "local", false, null, false, false, null, false, false));
         assertThat(move.subject()).isEqualTo("shop");
         assertThat(move.detail()).contains("to: local");
         Deed skip = of(NodeApi::controlPlan, new PlanApi.PlanControl(ID, PlanApi.PlanAction.SKIP, null));

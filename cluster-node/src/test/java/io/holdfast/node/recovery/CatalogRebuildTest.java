@@ -12,7 +12,7 @@ import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.state.RealSites;
 import io.holdfast.node.state.RealSites.Piece;
 import io.holdfast.node.state.TestCluster;
-import io.holdfast.node.stores.WalCheckpoints;
+import io.holdfast.node.stores.Checkpoints;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.ExpiredPiece;
 import io.holdfast.replication.state.JobRecord;
@@ -130,7 +130,7 @@ class CatalogRebuildTest {
                         .rebuildInto(sites.local.catalog(), _ -> true, forward::addBackup);
             }
 
-            CatalogRow last = WalCheckpoints.row(checkpoints[1].header());
+            CatalogRow last = Checkpoints.row(checkpoints[1].header());
             assertThat(findings.isClean()).as(TestFindings.text(findings)).isTrue();
             assertThat(sites.local
                             .catalog()

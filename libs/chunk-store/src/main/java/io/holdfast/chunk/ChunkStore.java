@@ -141,6 +141,12 @@ public interface ChunkStore extends AutoCloseable {
         return inventory().stream().filter(t -> t.kind() == FrameKind.PIECE).toList();
     }
 
+    /** Returns the last {@code limit} of {@link #pieces()}. */
+    default List<TailEntry> newestPieces(int limit) throws IOException {
+        List<TailEntry> all = pieces();
+        return all.subList(Math.max(0, all.size() - limit), all.size());
+    }
+
     /** Returns up to {@code limit} PIECE frames after {@code from}. */
     default List<TailEntry> pieces(LogPosition from, int limit) throws IOException {
         return pieces().stream()

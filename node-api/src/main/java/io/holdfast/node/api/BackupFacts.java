@@ -3,10 +3,12 @@ package io.holdfast.node.api;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Continuous;
+import io.holdfast.standard.Coverage;
 import io.holdfast.standard.FileChanges;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.UndoCopy;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -35,6 +37,9 @@ public record BackupFacts(String dataPiece, String type, long timeMicros, String
     /** The field with the sources, one per line, for which the machine was not in service. */
     public static final String UNCONFIRMED = "unconfirmed";
 
+    /** The field with the first and the last suspect or bad second of a backup that has several states, as a {@link Coverage}. */
+    public static final String UNCLEAN = "unclean";
+
     /** The state of a backup that was found in a bare store. */
     public static final String IN_STORE = "IN_STORE";
 
@@ -58,7 +63,7 @@ public record BackupFacts(String dataPiece, String type, long timeMicros, String
         return state.equals("ENDING");
     }
 
-    /** Whether the backup is shipped WAL. */
+    /** Whether a {@link Continuous} job has made the backup. */
     public boolean isContinuous() {
         return Continuous.isType(type);
     }
@@ -81,6 +86,22 @@ public record BackupFacts(String dataPiece, String type, long timeMicros, String
     /** Whether the backup is neither suspect nor bad. */
     public boolean isClean() {
         return !isMarked(BackupMark.SUSPECT) && !isMarked(BackupMark.BAD);
+    }
+
+    /** Whether the backup has single states; see {@link Continuous}. */
+    public boolean hasStates() {
+        return isContinuous() && Continuous.hasStates(dataPiece);
+    }
+
+    /** The range of its states that are suspect or bad. */
+    public Optional<Coverage> uncleanStates() {
+        return Coverage.of(Map.of(Coverage.FIELD, fields.getOrDefault(UNCLEAN, "")));
+    }
+
+    /** Whether the backup's state of a moment is neither suspect nor bad; without a moment, its last. */
+    public boolean isCleanAt(Optional<Instant> moment) {
+        return moment.flatMap(at -> uncleanStates().map(range -> !range.has(at)))
+                .orElseGet(this::isClean);
     }
 
     private boolean isMarked(BackupMark mark) {

@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 /**
  * Decides which of a client's backups is meant when nobody names one. Commands, pages, mounts and rehearsals all ask this. Pure.
  *
- * <p>A backup that is gone, ending or unconfirmed is never chosen, and WAL only by its own name. A backup that is incomplete or dated in
+ * <p>A backup that is gone, ending or unconfirmed is never chosen, and a continuous one only on request. A backup that is incomplete or dated in
  * the future is chosen only if there is no better one.
  */
 public final class BackupQuery {
@@ -59,9 +59,16 @@ public final class BackupQuery {
     private final long untilMicros;
     private final boolean cleanOnly;
     private final boolean preferWhole;
+    private final boolean wantsContinuous;
 
     private BackupQuery(
-            long nowMicros, String requestedPath, long untilMicros, boolean cleanOnly, boolean preferWhole) {
+            long nowMicros,
+            String requestedPath,
+            long untilMicros,
+            boolean cleanOnly,
+            boolean preferWhole,
+            boolean wantsContinuous) {
+        this.wantsContinuous = wantsContinuous;
         this.nowMicros = nowMicros;
         this.requestedPath = requestedPath;
         this.untilMicros = untilMicros;
@@ -76,27 +83,32 @@ public final class BackupQuery {
 
     /** As {@link #at(Instant)}, in epoch microseconds. */
     public static BackupQuery at(long nowMicros) {
-        return new BackupQuery(nowMicros, "", Long.MAX_VALUE, false, false);
+        return new BackupQuery(nowMicros, "", Long.MAX_VALUE, false, false, false);
     }
 
     /** Restricts the query to an absolute path or a named source; an empty string means everything. */
     public BackupQuery containing(String pathOrSource) {
-        return new BackupQuery(nowMicros, pathOrSource, untilMicros, cleanOnly, preferWhole);
+        return new BackupQuery(nowMicros, pathOrSource, untilMicros, cleanOnly, preferWhole, wantsContinuous);
     }
 
     /** Leaves out the backups that began after a time, in epoch microseconds. */
     public BackupQuery until(long micros) {
-        return new BackupQuery(nowMicros, requestedPath, micros, cleanOnly, preferWhole);
+        return new BackupQuery(nowMicros, requestedPath, micros, cleanOnly, preferWhole, wantsContinuous);
     }
 
     /** Leaves out suspect and bad backups, and prefers those that were checked. */
     public BackupQuery clean() {
-        return new BackupQuery(nowMicros, requestedPath, untilMicros, true, preferWhole);
+        return new BackupQuery(nowMicros, requestedPath, untilMicros, true, preferWhole, wantsContinuous);
     }
 
     /** Prefers a backup that lacks no source, for a reader who chooses the path afterwards. */
     public BackupQuery whole() {
-        return new BackupQuery(nowMicros, requestedPath, untilMicros, cleanOnly, true);
+        return new BackupQuery(nowMicros, requestedPath, untilMicros, cleanOnly, true, wantsContinuous);
+    }
+
+    /** Takes the continuous backups, and only those. A path of WAL does that by itself. */
+    public BackupQuery continuous() {
+        return new BackupQuery(nowMicros, requestedPath, untilMicros, cleanOnly, preferWhole, true);
     }
 
     /** The place of a path or named source in a backup's tree. */
@@ -111,7 +123,7 @@ public final class BackupQuery {
         return !backup.isGone()
                 && !backup.isUndoCopy()
                 && backup.timeMicros() <= untilMicros
-                && (!backup.isContinuous() || WalSource.isWal(requestedPath))
+                && (backup.isContinuous() == wantsContinuous || WalSource.isWal(requestedPath))
                 && (requestedPath.isEmpty()
                         || ClientResource.isIn(pathOf(requestedPath), Source.path(backup.dataPiece())))
                 && backup.sources().stream().anyMatch(this::overlaps);

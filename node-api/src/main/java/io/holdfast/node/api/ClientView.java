@@ -2,6 +2,7 @@ package io.holdfast.node.api;
 
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.WalSource;
 import java.util.List;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param quota its compliance with its quota; absent without one
  * @param facts a summary of its resource, for lists
  * @param connected whether a roaming client's agent has a connection to the leader; absent for other clients
- * @param wal of each PostgreSQL server whose WAL is shipped; absent if there is none
+ * @param wal of each source that is protected continuously; absent if there is none
  * @param refused why the leader refuses a roaming client's agent; absent if it does not
  */
 public record ClientView(
@@ -51,7 +52,7 @@ public record ClientView(
     }
 
     /** Returns {@link #wal}, or an empty list if it is absent. */
-    public List<Wal> shippedWal() {
+    public List<Wal> continuous() {
         return wal == null ? List.of() : wal;
     }
 
@@ -64,13 +65,13 @@ public record ClientView(
     }
 
     /**
-     * The WAL shipping lag of one PostgreSQL server.
+     * How far the continuous protection of one source is behind.
      *
-     * @param source as {@code pgbase://main}
+     * @param source as {@code pgbase://main} or {@code /srv/www}
      * @param storedSeconds the age of the newest moment that can be restored at the active site; absent: there is none
      * @param protectedSeconds the same at the other site; absent: none is known there
-     * @param problem why no WAL is shipped now; absent while it is
-     * @param listing whether WAL of an interrupted job has yet to be listed as a backup; absent unless the leader answers
+     * @param problem why nothing is stored now; absent while it is
+     * @param listing whether the last checkpoint of an interrupted job has yet to be listed as a backup; absent unless the leader answers
      */
     public record Wal(
             String source,
@@ -78,6 +79,11 @@ public record ClientView(
             @Nullable Double protectedSeconds,
             @Nullable String problem,
             @Nullable Boolean listing) {
+
+        /** Names the source in a list of a client's settings. */
+        public String title() {
+            return (WalSource.isBase(source) ? "WAL of " : "Changes of ") + source;
+        }
 
         /** Formats the lag for a table cell, such as {@code 4 s}. */
         public String brief() {

@@ -47,6 +47,7 @@ public interface PlanApi {
      * @param atMicros recover the data as it was then; absent for the newest
      * @param trusted whether dumps may be loaded on the other machine, even if the plan does not say so
      * @param noUndo as in {@link Requests.Restore}
+     * @param newest whether each continuous source gets its own newest data, instead of a moment that all have
      */
     record PlanStart(
             UUID id,
@@ -58,7 +59,9 @@ public interface PlanApi {
             boolean lastClean,
             boolean trusted,
             @Nullable String reason,
-            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean noUndo) {
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean noUndo,
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean newest) {
+
         public RunMode mode() {
             if (to != null) {
                 return RunMode.MOVE;

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param epoch in which it runs; only its own switchover changes that
  * @param tasks in the order of their stages
  * @param definition a digest of the plan as it was then
+ * @param moment to which its continuous sources are restored; absent if it has none, or each gets its newest data
  */
 public record PlanRun(
         PlanApi.PlanStart request,
@@ -27,7 +28,8 @@ public record PlanRun(
         @Nullable Moment ended,
         List<Stage> stages,
         List<Task> tasks,
-        @Nullable String definition) {
+        @Nullable String definition,
+        @Nullable Moment moment) {
     public PlanRun {
         stages = List.copyOf(stages);
         tasks = List.copyOf(tasks);
@@ -281,14 +283,18 @@ public record PlanRun(
     }
 
     public PlanRun with(State next, @Nullable Moment end, List<Task> nextTasks) {
-        return new PlanRun(request, by, site, epoch, next, started, end, stages, nextTasks, definition);
+        return new PlanRun(request, by, site, epoch, next, started, end, stages, nextTasks, definition, moment);
     }
 
     public PlanRun with(List<Stage> nextStages, List<Task> nextTasks) {
-        return new PlanRun(request, by, site, epoch, state, started, ended, nextStages, nextTasks, definition);
+        return new PlanRun(request, by, site, epoch, state, started, ended, nextStages, nextTasks, definition, moment);
+    }
+
+    public PlanRun at(Moment common) {
+        return new PlanRun(request, by, site, epoch, state, started, ended, stages, tasks, definition, common);
     }
 
     public PlanRun inEpoch(String next) {
-        return new PlanRun(request, by, site, next, state, started, ended, stages, tasks, definition);
+        return new PlanRun(request, by, site, next, state, started, ended, stages, tasks, definition, moment);
     }
 }

@@ -76,6 +76,7 @@ public final class Requests {
      *     when the piece is its own
      * @param delete whether to remove from the target what the backup does not have
      * @param noUndo whether what is replaced or removed is given up, instead of being saved first
+     * @param stateMicros which state of a continuous backup of files or of a guest is restored; absent for its last
      */
     public record Restore(
             UUID piece,
@@ -89,7 +90,8 @@ public final class Requests {
             @Nullable UUID operation,
             @Nullable String grant,
             @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean delete,
-            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean noUndo) {
+            @JsonInclude(JsonInclude.Include.NON_DEFAULT) boolean noUndo,
+            @Nullable Long stateMicros) {
         public Restore {
             include = List.copyOf(include);
         }
@@ -118,7 +120,8 @@ public final class Requests {
                     operation,
                     grant,
                     false,
-                    false);
+                    false,
+                    null);
         }
     }
 

@@ -22,8 +22,12 @@ public interface RestorePointApi {
         NEWEST,
         /** Exactly the state at a moment, which takes logs. */
         MOMENT,
-        /** {@link #MOMENT} where WAL was shipped, and otherwise {@link #BACKUP}. */
+        /** The last stored state up to a time: {@link #MOMENT} where a log was shipped, and otherwise {@link #STATE}. */
         STATE_AT,
+        /** As {@link #STATE_AT}, but files and guests that lack that very moment get their next one. */
+        STATE_FROM,
+        /** As {@link #BACKUP}, or a later state of continuously protected files or guests. */
+        STATE,
         /** The last backup up to a time, without logs. */
         BACKUP,
         /** As {@link #BACKUP}, for a reader who chooses the path afterwards: prefers a backup that lacks no source. */
@@ -55,7 +59,7 @@ public interface RestorePointApi {
             Unclean unclean,
             @Nullable String zone) {
         public Wish {
-            if (micros == null && (aim == Aim.MOMENT || aim == Aim.STATE_AT)) {
+            if (micros == null && (aim == Aim.MOMENT || aim == Aim.STATE_AT || aim == Aim.STATE_FROM)) {
                 throw ApiException.usage("The aim " + aim + " needs a time", "Add micros");
             }
         }
@@ -64,9 +68,9 @@ public interface RestorePointApi {
     /**
      * The answer to a wish: either a backup or a refusal.
      *
-     * @param until the moment up to which the backup's logs are replayed; absent for all that it has
+     * @param until the moment up to which the backup's logs are replayed, or that of its state; absent for all that it has
      * @param notes what the operator should know, such as which newer backups were passed over
-     * @param pendingWal present if stored WAL that is not a backup yet may change the answer
+     * @param pendingWal present if checkpoints that are no backup yet may change the answer
      */
     record Resolution(
             @Nullable UUID backup,

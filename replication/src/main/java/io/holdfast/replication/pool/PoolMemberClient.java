@@ -95,6 +95,22 @@ public final class PoolMemberClient {
         return all;
     }
 
+    /** Lists the last 10,000 of {@link #pieces}; none if the storage is of 0.4. */
+    public List<ChunkId> newestPieces() throws RemoteException {
+        try {
+            return WireCodec.chunkIds(
+                    stub(PoolResponses.SHORT_GRACE)
+                            .standing(StandingRequest.newBuilder()
+                                    .setContext(contexts.get())
+                                    .setNewestPieces(MAX_PIECES)
+                                    .build())
+                            .getPieces(),
+                    MAX_PIECES);
+        } catch (StatusRuntimeException | FormatException e) {
+            throw RpcErrors.of(e);
+        }
+    }
+
     public PoolSyncStatus syncStatus() throws RemoteException {
         return page(LogPosition.START, 0).syncStatus();
     }

@@ -78,19 +78,21 @@ public final class PoolService extends PoolGrpc.PoolImplBase {
             if (request.getFromPack() < 0 || request.getFromOffset() < 0) {
                 throw RpcErrors.refused("The position from which to list backups must not be negative", "");
             }
+            LogPosition from = new LogPosition(request.getFromPack(), request.getFromOffset());
+            int first = Math.clamp(request.getPieces(), 0, PoolMemberClient.MAX_PIECES);
+            int newest = Math.clamp(request.getNewestPieces(), 0, PoolMemberClient.MAX_PIECES);
             replies.onNext(statusReply(
-                    new LogPosition(request.getFromPack(), request.getFromOffset()),
-                    Math.clamp(request.getPieces(), 0, PoolMemberClient.MAX_PIECES)));
+                    from, newest > 0 ? store.newestPieces(newest) : first > 0 ? store.pieces(from, first) : List.of()));
             replies.onCompleted();
         } catch (IOException | RuntimeException e) {
             replies.onError(RpcErrors.fromHandler(e));
         }
     }
 
-    private StandingReply statusReply(LogPosition from, int maxPieces) throws IOException {
+    private StandingReply statusReply(LogPosition from, List<ChunkStore.TailEntry> pieces) throws IOException {
         PoolRebalancer.Progress now = rebalancer.progress();
         PoolSyncStatus standing = now.syncStatus();
-        List<ChunkStore.TailEntry> pieces = maxPieces == 0 ? List.of() : store.pieces(from, maxPieces);
+
         BitSet whole = new BitSet();
         for (int i = 0; i < pieces.size(); i++) {
             whole.set(i, now.complete().test(pieces.get(i)));

@@ -9,6 +9,7 @@ import io.holdfast.replication.state.CommandReply.Done;
 import io.holdfast.replication.state.CommandReply.Refused;
 import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Site;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -240,10 +241,31 @@ final class JobSection extends ClusterStateSection {
         JobRecord ended = old.withEnd(command, nowMicros);
         put(ended);
         recordIfGoodBackup(ended);
-        if (ended.isRestore()) {
+        if (ended.state().isComplete() && followsCheckpoint(ended)) {
+            forgetEarlierUpdates(ended);
+        } else if (ended.isRestore()) {
             sections.journal.recordRestoreEnd(ended, nowMicros);
         }
         return new Done(0);
+    }
+
+    private static boolean followsCheckpoint(JobRecord job) {
+        return job.isRestore()
+                && job.input().param(RestoreSpec.CHECKPOINT_PARAM).isPresent();
+    }
+
+    /** A warm stand-in follows a continuous job twice a minute, and those updates would push all other jobs out. */
+    private void forgetEarlierUpdates(JobRecord update) {
+        for (JobRecord job : sections.view().jobsOf(update.client())) {
+            if (job.state().isComplete()
+                    && followsCheckpoint(job)
+                    && !job.id().equals(update.id())
+                    && job.input()
+                            .param(RestoreSpec.SOURCE_PARAM)
+                            .equals(update.input().param(RestoreSpec.SOURCE_PARAM))) {
+                remove(job);
+            }
+        }
     }
 
     private void recordIfGoodBackup(JobRecord job) {
@@ -385,10 +407,14 @@ final class JobSection extends ClusterStateSection {
         }
     }
 
-    private void drop(JobRecord job) {
+    private void remove(JobRecord job) {
         byId = byId.without(job.id());
         updateIndexes(some -> some.without(job));
         removeFromClientIndex(job);
+    }
+
+    private void drop(JobRecord job) {
+        remove(job);
         droppedCount++;
         if (job.isGoodBackup() && lastGoodBackups.get(job.client()).equals(Optional.of(job.openedMicros()))) {
             droppedGoodBackups = droppedGoodBackups.with(job.client(), job.openedMicros());

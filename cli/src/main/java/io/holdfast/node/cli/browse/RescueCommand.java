@@ -275,7 +275,8 @@ public final class RescueCommand extends ApiCommand {
                 id,
                 null,
                 false,
-                false);
+                false,
+                null);
         return JobCommandSupport.start(cluster, id, api -> api.startRestore(request));
     }
 }

@@ -10,6 +10,7 @@ import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.WalSource;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -98,7 +99,9 @@ public final class ClientListCommand extends ApiCommand {
     private static String rpoCell(ClientView client) {
         String cell = Stream.concat(
                         Stream.ofNullable(client.rpo()).map(ClientListCommand::formatRpo),
-                        client.shippedWal().stream().map(wal -> "WAL " + wal.brief()))
+                        client.continuous().stream()
+                                .map(wal ->
+                                        (WalSource.isBase(wal.source()) ? "WAL" : wal.source()) + " " + wal.brief()))
                 .collect(Collectors.joining("; "));
         return cell.isEmpty() ? "-" : cell;
     }

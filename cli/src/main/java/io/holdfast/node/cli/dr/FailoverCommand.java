@@ -59,6 +59,9 @@ public final class FailoverCommand extends ApiCommand {
     @Option(names = "--trusted", description = "With --plan. " + PlanCommand.TRUSTED_HELP)
     private boolean trusted;
 
+    @Option(names = "--newest", description = "With --plan: " + PlanCommand.NEWEST_HELP)
+    private boolean newest;
+
     @Mixin
     private UndoOption undo = new UndoOption();
 
@@ -176,7 +179,8 @@ public final class FailoverCommand extends ApiCommand {
                     false,
                     trusted,
                     confirmation.reason(),
-                    undo.isGivenUp());
+                    undo.isGivenUp(),
+                    newest);
             PlanRun run = PlanRunPrinter.follow(cluster, PlanCommand.start(cluster, start, output), output);
             output.result(new FailoverAndRun(view, run), PlanRunPrinter.report(cluster, run));
             return PlanRunPrinter.exitCode(run);

@@ -13,6 +13,7 @@ import io.holdfast.node.api.SwitchoverView;
 import io.holdfast.node.cli.support.CliFormat;
 import io.holdfast.node.cli.support.JobCommandSupport;
 import io.holdfast.node.cli.support.Verbose;
+import io.holdfast.standard.WalSource;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -139,7 +140,8 @@ final class FailoverPrinter {
                                 ? "no backup is known; see: holdfast backups"
                                 : CliFormat.time(point.asOf())
                                         + (point.shipsWal()
-                                                ? ", or later WAL; see: holdfast client show " + point.clientName()
+                                                ? (WalSource.isBase(point.source()) ? ", or later WAL" : ", or later")
+                                                        + "; see: holdfast client show " + point.clientName()
                                                 : "")));
         return table.toStringOr("")
                 + (sources.size() > MAX_SOURCES_SHOWN

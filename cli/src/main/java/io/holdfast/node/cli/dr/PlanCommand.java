@@ -44,6 +44,8 @@ public final class PlanCommand {
     static final String TRUSTED_HELP =
             "Load dumps, base backups and guests on the other machine, even if the plan is not trusted. They can run code there.";
 
+    static final String NEWEST_HELP =
+            "Restore each continuous source as far as it reaches, instead of all to one moment. Rows may then lack their files.";
     private static final String PLAN_HELP =
             "Its name. Without any file, the plan 'critical' covers all critical clients.";
     private static final String RUN_HELP = "A run's id, or a plan's name for its newest run or test.";
@@ -128,6 +130,9 @@ public final class PlanCommand {
                         "After ransomware: use the newest backups that are neither suspect nor bad, also on machines in service.")
         private boolean lastClean;
 
+        @Option(names = "--newest", description = NEWEST_HELP)
+        private boolean newest;
+
         @Option(
                 names = {"-n", "--dry-run"},
                 description = "Only preview the restores, and check that the hooks exist.")
@@ -157,7 +162,8 @@ public final class PlanCommand {
                     lastClean,
                     trusted,
                     confirmation.reason(),
-                    undo.isGivenUp());
+                    undo.isGivenUp(),
+                    newest);
             if (!dryRun) {
                 confirmation.require(
                         cluster,
@@ -197,7 +203,7 @@ public final class PlanCommand {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) throws Exception {
             var request = new PlanApi.PlanStart(
-                    JobCommandSupport.newId(), plan, true, null, false, null, false, trusted, null, false);
+                    JobCommandSupport.newId(), plan, true, null, false, null, false, trusted, null, false, false);
             return report(cluster, start(cluster, request, output), !noWait, screens, output);
         }
     }

@@ -82,6 +82,9 @@ final class PlanRunPrinter {
 
     static String format(PlanRun run) {
         List<String> lines = new ArrayList<>();
+        if (run.moment() != null) {
+            lines.add("Continuous sources as of " + CliFormat.time(run.moment()));
+        }
         // What would have followed a failed pre-flight would only bury the failure.
         int shown = run.tasks().stream()
                 .filter(task -> run.changesClients() && task.kind().isPreflight() && task.state() == TaskState.FAILED)

@@ -15,6 +15,7 @@ import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Identifier.Param.KeyValue;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.RestoreSpec.Flag;
@@ -192,7 +193,8 @@ public final class JobCommand {
                     id,
                     grant,
                     spec.has(Flag.DELETE),
-                    spec.has(Flag.NO_UNDO));
+                    spec.has(Flag.NO_UNDO),
+                    spec.until().map(Micros::of).orElse(null));
             return api -> api.startRestore(request);
         }
 

@@ -15,6 +15,7 @@ import io.holdfast.node.cli.support.JobCommandSupport;
 import io.holdfast.node.cli.support.ResourceLookup;
 import io.holdfast.node.cli.support.TimeOptions;
 import io.holdfast.standard.Identifier;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Overwrite;
 import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.RestoreSpec.Flag;
@@ -215,7 +216,8 @@ public final class RestoreCommand extends ApiCommand {
                 id,
                 grant,
                 delete,
-                undo.isGivenUp());
+                undo.isGivenUp(),
+                choice.state().map(Micros::of).orElse(null));
         JobView job = JobCommandSupport.start(cluster, id, api -> api.startRestore(request));
         return waiting.report(cluster, job, output);
     }
@@ -244,7 +246,7 @@ public final class RestoreCommand extends ApiCommand {
         Unclean unclean = lastClean ? Unclean.SKIP : Unclean.REFUSE;
         boolean wantsFiles = target != null && RestoreSpec.to(target).writesFiles();
         BackupSelection choice = at != null || (wantsFiles && until == null)
-                ? BackupSelection.find(cluster, backupSpec, at, unclean)
+                ? RestoreChoice.findWithoutLogs(cluster, backupSpec, at, unclean, dryRun)
                 : RestoreChoice.find(cluster, backupSpec, moment, unclean, dryRun);
         if (until != null && choice.namedSource().isEmpty()) {
             throw CliException.usage(

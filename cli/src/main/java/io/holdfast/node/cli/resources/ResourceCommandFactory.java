@@ -439,7 +439,7 @@ public final class ResourceCommandFactory {
                 if (b.rpo() != null) {
                     table.row("RPO", ClientListCommand.formatRpo(b.rpo()));
                 }
-                b.shippedWal().forEach(wal -> table.row("WAL of " + wal.source(), wal.words()));
+                b.continuous().forEach(wal -> table.row(wal.title(), wal.words()));
                 if (b.connected() != null) {
                     table.row("agent", b.roamingWords() + (b.refused() == null ? "" : ": " + b.refused()));
                 }

@@ -6,6 +6,7 @@ import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.api.BackupLabel;
 import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.RestorePointApi.Aim;
@@ -23,6 +24,7 @@ import io.holdfast.node.cli.support.ResourceLookup;
 import io.holdfast.node.cli.support.ShortId;
 import io.holdfast.node.cli.support.TimeOptions;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Letters;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.Source;
@@ -47,9 +49,10 @@ import org.jspecify.annotations.Nullable;
  * contains the path.
  *
  * @param path relative to the backup's root; empty for the whole backup
+ * @param state the moment that is meant of a continuous backup of files or of a guest; empty for its last
  * @param remarks notes for the user, such as which newer backups were skipped
  */
-public record BackupSelection(PieceView piece, String path, List<String> remarks) {
+public record BackupSelection(PieceView piece, String path, Optional<Instant> state, List<String> remarks) {
     /** Help text for the parameter that selects a backup. */
     public static final String HELP = "The id of a backup or of its job, an id prefix, ID:/PATH, or CLIENT:/PATH"
             + " for the newest backup of that. For a database: CLIENT:postgres://orders.";
@@ -58,7 +61,7 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
     private static final int MAX_COUNTED_MATCHES = 5_000;
 
     public BackupSelection(PieceView piece, String path) {
-        this(piece, path, List.of());
+        this(piece, path, Optional.empty(), List.of());
     }
 
     /** Selects a backup to look at, even one that is suspect or bad. */
@@ -76,9 +79,12 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
         if (client.isEmpty()) {
             return byId(cluster, text, at, unclean);
         }
-        Long limit = at == null ? null : limitMicros(at, backupsOf(cluster, client.get()), pathIn(text));
-        Wish wish = wish(client.get(), pathIn(text), Aim.BACKUP, limit, unclean);
+        Wish wish = wish(client.get(), pathIn(text), Aim.BACKUP, limitMicros(cluster, client.get(), text, at), unclean);
         return of(cluster, wish, RestorePoints.ask(cluster, wish));
+    }
+
+    static @Nullable Long limitMicros(ClusterClient cluster, String client, String text, @Nullable String at) {
+        return at == null ? null : limitMicros(at, backupsOf(cluster, client), pathIn(text));
     }
 
     /** The name of the client that the text begins with, if it is a client. */
@@ -216,7 +222,13 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
             Unclean unclean,
             Consumer<String> note) {
         List<PieceView> listed = backups.toList();
-        Wish wish = wish(name, path, Aim.BACKUP, at == null ? null : limitMicros(at, listed.stream(), path), unclean);
+        // Readers of a list open only the last state of a backup.
+        Wish wish = wish(
+                name,
+                path,
+                at == null && unclean != Unclean.SKIP ? Aim.STATE : Aim.BACKUP,
+                at == null ? null : limitMicros(at, listed.stream(), path),
+                unclean);
         Resolution answer = RestorePointResolver.resolve(
                 () -> listed.stream().map(StoredBackup::of), wish, Micros.of(Instant.now()));
         return of(
@@ -264,7 +276,13 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
         String path = piece.facts().isContinuous()
                 ? relativize(piece.root(), BackupQuery.pathOf(wish.source())).orElse("")
                 : new BackupSelection(piece, "").withPath(source).path();
-        return new BackupSelection(piece, path, answer.notes());
+        return new BackupSelection(
+                piece,
+                path,
+                Optional.ofNullable(answer.until())
+                        .map(Moment::toInstant)
+                        .filter(_ -> piece.facts().hasStates()),
+                answer.notes());
     }
 
     private static BackupQuery queryFor(String path) {
@@ -306,7 +324,14 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
 
     /** Prints which backup was selected, and its warnings. */
     public void print(CommandOutput output) {
-        output.note("From the backup of %s, id %s.".formatted(CliFormat.time(piece.backupTime()), piece.piece()));
+        output.note(
+                piece.facts().hasStates()
+                        ? "From the state of %s, in backup %s."
+                                .formatted(
+                                        CliFormat.time(
+                                                Moment.at(state.orElse(Continuous.coveredUntil(piece.optional())))),
+                                        piece.piece())
+                        : "From the backup of %s, id %s.".formatted(CliFormat.time(piece.backupTime()), piece.piece()));
         warnings().forEach(output::note);
     }
 
@@ -314,7 +339,7 @@ public record BackupSelection(PieceView piece, String path, List<String> remarks
     public List<String> warnings() {
         BackupFacts facts = piece.facts();
         List<String> warnings = new ArrayList<>();
-        if (!facts.isClean()) {
+        if (!facts.isCleanAt(state)) {
             warnings.add(
                     "That backup is %s. To restore the last clean one: holdfast restore %s --last-clean --target DIR"
                             .formatted(facts.label().explained(), piece.clientName()));

@@ -10,8 +10,9 @@ import io.holdfast.node.cli.support.ClusterClient;
 import io.holdfast.standard.Micros;
 import java.time.Instant;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
-/** Selects the backup of a restore that replays logs. */
+/** Selects the backup of a restore, which may be in a continuous job that still runs. */
 public final class RestoreChoice {
     private RestoreChoice() {}
 
@@ -33,12 +34,34 @@ public final class RestoreChoice {
                 moment.isPresent() ? Aim.MOMENT : Aim.NEWEST,
                 moment.map(Micros::of).orElse(null),
                 unclean);
+        return resolve(cluster, wish, dryRun);
+    }
+
+    /** As {@link #find}, but replays no log. Files and guests get their last state up to a time. */
+    public static BackupSelection findWithoutLogs(
+            ClusterClient cluster, String text, @Nullable String at, Unclean unclean, boolean dryRun)
+            throws InterruptedException {
+        Optional<String> client = BackupSelection.clientIn(cluster, text);
+        if (client.isEmpty()) {
+            return BackupSelection.byId(cluster, text, at, unclean);
+        }
+        Long limit = BackupSelection.limitMicros(cluster, client.get(), text, at);
+        return resolve(
+                cluster,
+                BackupSelection.wish(client.get(), BackupSelection.pathIn(text), Aim.STATE, limit, unclean),
+                dryRun);
+    }
+
+    private static BackupSelection resolve(ClusterClient cluster, Wish wish, boolean dryRun)
+            throws InterruptedException {
         Resolution answer = RestorePoints.ask(cluster, wish);
         PendingWal pending = answer.pendingWal();
-        if (pending != null && dryRun && !pending.jobs().isEmpty()) {
-            String real = "A real restore first ends job %s, to get the WAL that it has stored."
+        // A preview of files lists what would be replaced, which an older state would get wrong. Their job begins anew
+        // at once.
+        if (pending != null && dryRun && !pending.jobs().isEmpty() && wish.aim() != Aim.STATE) {
+            String real = "A real restore first ends job %s, to get what it has stored."
                     .formatted(pending.jobs().getFirst());
-            if (answer.backup() == null || moment.isPresent()) {
+            if (answer.backup() == null || wish.aim() == Aim.MOMENT) {
                 throw CliException.failed("No listed backup has that moment yet, so it cannot be previewed.", real);
             }
             cluster.note(real);

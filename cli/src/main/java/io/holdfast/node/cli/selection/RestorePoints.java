@@ -38,7 +38,7 @@ final class RestorePoints {
         });
     }
 
-    /** Ends the jobs whose WAL the answer may need, and asks again once that is a backup. */
+    /** Ends the continuous jobs whose data the answer may need, and asks again once that is a backup. */
     static Resolution afterListingWal(ClusterClient cluster, Wish wish, PendingWal pending)
             throws InterruptedException {
         List<UUID> ended = pending.jobs();
@@ -47,20 +47,20 @@ final class RestorePoints {
         while (true) {
             Resolution answer = ask(cluster, wish);
             PendingWal left = answer.pendingWal();
-            // A job that has begun since then has only later WAL.
+            // A job that has begun since then has only later data.
             if (left == null || (!left.listing() && left.jobs().stream().noneMatch(ended::contains))) {
                 return answer;
             }
             if (!retry.pause()) {
                 throw CliException.failed(
-                        "The newest WAL is not listed yet; nothing was restored.",
-                        "See whether the storage answers: holdfast status. To do without that WAL, name a backup by its id.");
+                        "The newest data is not listed yet; nothing was restored.",
+                        "See whether the storage answers: holdfast status. To do without that data, name a backup by its id.");
             }
         }
     }
 
     private static void end(ClusterClient cluster, UUID job) {
-        cluster.note("Ending job " + job + ", to restore the WAL that it has stored.");
+        cluster.note("Ending job " + job + ", to restore what it has stored.");
         try {
             var _ = cluster.write(api -> api.cancelJob(job));
         } catch (ApiException e) {
@@ -68,9 +68,9 @@ final class RestorePoints {
                 throw e;
             }
             throw ApiException.forbidden(
-                    "The newest WAL is in job %s, and ending that takes the right to back up; nothing was restored"
+                    "The newest data is in job %s, and ending that takes the right to back up; nothing was restored"
                             .formatted(job),
-                    "Ask a backup operator. To do without that WAL, name a backup by its id");
+                    "Ask a backup operator. To do without that data, name a backup by its id");
         }
     }
 }

@@ -246,6 +246,9 @@ public record JobService(
                 .withPaths(
                         Objects.requireNonNullElse(request.from(), written.from()),
                         request.include().isEmpty() ? written.include() : request.include())
+                .withUntil(Optional.ofNullable(request.stateMicros())
+                        .map(Micros::toInstant)
+                        .or(written::until))
                 .with(Flag.DRY_RUN, request.dryRun())
                 .with(Flag.NUMERIC_OWNERS, request.numericOwners())
                 .with(Flag.DELETE, request.delete())

@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 public record RestorePointService(
         Supplier<StateQueries> queries,
         PieceService pieces,
-        Function<Client, List<ClientView.Wal>> walStatus,
+        Function<Client, List<ClientView.Wal>> continuousStatus,
         InstantSource clock)
         implements RestorePointApi {
     @Override
@@ -40,7 +40,11 @@ public record RestorePointService(
                 .toList();
         Resolution answer = RestorePointResolver.resolve(
                 new ClusterHistory(
-                        current.state(), client.id(), backups::stream, pieces::ls, () -> walStatus.apply(client)),
+                        current.state(),
+                        client.id(),
+                        backups::stream,
+                        pieces::ls,
+                        () -> continuousStatus.apply(client)),
                 wish,
                 Micros.now(clock));
         notes.addAll(answer.notes());

@@ -17,6 +17,7 @@ import io.holdfast.node.api.SiteApi;
 import io.holdfast.node.api.StatusView;
 import io.holdfast.node.api.SwitchoverView;
 import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.continuous.ArrivedCheckpoints;
 import io.holdfast.node.merge.ReconcileReport;
 import io.holdfast.node.merge.ReturnedChange;
 import io.holdfast.node.plans.PlanPlaces;
@@ -32,7 +33,6 @@ import io.holdfast.node.site.TopologyManager;
 import io.holdfast.node.state.ApiErrors;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.view.ApiViewFactory;
-import io.holdfast.node.wal.ArrivedWal;
 import io.holdfast.replication.state.DivergenceReport;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Mbr;
@@ -54,7 +54,7 @@ public record SiteService(
         SiteStateMachineDriver siteDriver,
         SiteSwitchService switchService,
         SurvivorMonitor survivors,
-        ArrivedWal arrivedWal,
+        ArrivedCheckpoints arrivedCheckpoints,
         StatusService status,
         RehearsalRunner rehearsals,
         TopologyManager topology,
@@ -68,7 +68,7 @@ public record SiteService(
     public PreflightView failoverPreflight() {
         router.wake();
         PreflightView view = survivors.preflight(switchService::preflight);
-        return view.with(status.unreachableServices(), arrivedWal.addTo(view.lossLedger()));
+        return view.with(status.unreachableServices(), arrivedCheckpoints.addTo(view.lossLedger()));
     }
 
     @Override

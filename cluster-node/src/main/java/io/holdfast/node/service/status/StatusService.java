@@ -1,6 +1,7 @@
 package io.holdfast.node.service.status;
 
 import io.holdfast.catalog.CatalogStatus;
+import io.holdfast.chunk.PieceHeader;
 import io.holdfast.common.SecurityAlarmLog;
 import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.api.Caller;
@@ -80,6 +81,7 @@ public final class StatusService {
     private final Supplier<Mbr> mbr;
     private final HealthCollector healthCollector;
     private final InstantSource clock;
+    private final Function<JobRecord, Optional<PieceHeader>> replicatedCheckpoint;
     private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
     private final SiteStateMachineDriver controller;
     private final Supplier<Optional<String>> keyring;
@@ -100,7 +102,9 @@ public final class StatusService {
             InstantSource clock,
             SiteStateMachineDriver controller,
             Supplier<Optional<String>> keyring,
-            Supplier<Stream<WaitReason>> waitReasons) {
+            Supplier<Stream<WaitReason>> waitReasons,
+            Function<JobRecord, Optional<PieceHeader>> replicatedCheckpoint) {
+        this.replicatedCheckpoint = replicatedCheckpoint;
         this.nodeId = nodeId;
         this.site = site;
         this.stateStore = stateStore;
@@ -181,7 +185,7 @@ public final class StatusService {
                 healthCollector.alarms().stream().map(StatusService::alarm).toList(),
                 shipping.linkView(active, peerMonitor).orElse(null),
                 controller.isServing() ? WaitReason.count(waitReasons.get()) : null,
-                WarmCopies.views(queries, Micros.now(clock)));
+                WarmCopies.views(queries, Micros.now(clock), replicatedCheckpoint));
     }
 
     /** Some problems, such as a silent agent, are known to the leader alone. A node's question is not passed on. */

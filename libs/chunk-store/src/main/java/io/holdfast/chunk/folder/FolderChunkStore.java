@@ -36,6 +36,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -494,6 +495,19 @@ public final class FolderChunkStore implements CollectableStore {
                 .filter(Objects::nonNull)
                 .map(at -> toTailEntry(at, backend))
                 .toList();
+    }
+
+    @Override
+    public List<TailEntry> newestPieces(int limit) {
+        BitSet pieces = index.pieces();
+        return IntStream.iterate(
+                        pieces.previousSetBit(index.durableCount() - 1), n -> n >= 0, n -> pieces.previousSetBit(n - 1))
+                .mapToObj(index::getIfPresent)
+                .filter(Objects::nonNull)
+                .limit(limit)
+                .map(at -> toTailEntry(at, backend))
+                .toList()
+                .reversed();
     }
 
     @Override

@@ -67,7 +67,8 @@ public record RestorePlan(
                 job,
                 grant,
                 delete,
-                false);
+                false,
+                null);
     }
 
     /** Returns the equivalent {@code holdfast restore} command. */

@@ -38,7 +38,7 @@ final class Answers {
     }
 
     private String time(StoredBackup backup) {
-        return time(Micros.toInstant(backup.micros()));
+        return time(backup.facts().hasStates() ? backup.walEnd() : Micros.toInstant(backup.micros()));
     }
 
     String skipped(StoredBackup backup, BackupQuery.Objection why) {
@@ -88,7 +88,7 @@ final class Answers {
                 "Name one, as db1:mariadb://shop, or choose a backup with --at");
     }
 
-    Outcome notClean(StoredBackup unclean, Optional<StoredBackup> lastClean) {
+    Outcome notClean(StoredBackup unclean, Optional<Outcome.Found> lastClean) {
         return new Outcome.Refused(new Refusal(
                 Reason.NOT_CLEAN,
                 "The backup of %s, id %s, is %s. %s"
@@ -97,13 +97,17 @@ final class Answers {
                                 unclean.id(),
                                 unclean.facts().label().explained(),
                                 lastClean
-                                        .map(clean ->
-                                                "The last clean one is of %s, id %s".formatted(time(clean), clean.id()))
+                                        .map(clean -> "The last clean one is of %s, id %s"
+                                                .formatted(
+                                                        clean.until()
+                                                                .map(this::time)
+                                                                .orElseGet(() -> time(clean.backup())),
+                                                        clean.backup().id()))
                                         .orElse("There is no clean one")),
                 (lastClean.isPresent() ? "Take that with --last-clean. " : "")
                         + "To take the %s one all the same, name its id"
                                 .formatted(unclean.facts().label().word()),
-                lastClean.map(StoredBackup::id).orElse(null)));
+                lastClean.map(clean -> clean.backup().id()).orElse(null)));
     }
 
     Outcome twoHistories(String source, StoredBackup one, StoredBackup other) {

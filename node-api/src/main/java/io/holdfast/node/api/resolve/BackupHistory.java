@@ -29,8 +29,8 @@ public interface BackupHistory {
         return Optional.empty();
     }
 
-    /** @param server such as {@code pgbase://main} */
-    default Shipping shipping(String server) {
+    /** @param source such as {@code pgbase://main}, or a path in a folder that is followed */
+    default Shipping shipping(String source) {
         return Shipping.of(List.of(), Optional.empty());
     }
 
@@ -59,11 +59,11 @@ public interface BackupHistory {
     }
 
     /**
-     * The present state of a server's WAL shipping.
+     * The present state of a source's continuous protection.
      *
      * @param jobs the open ones; both of a client's machines may have one
-     * @param isListing whether the WAL of an interrupted job is about to become a backup
-     * @param problem why no WAL is being shipped
+     * @param isListing whether the last checkpoint of an interrupted job is about to become a backup
+     * @param problem why nothing is being stored
      */
     record Shipping(List<Shipper> jobs, boolean isListing, Optional<String> problem) {
         /** @param status empty if shipping is turned off */
@@ -73,6 +73,6 @@ public interface BackupHistory {
         }
     }
 
-    /** An open job that ships WAL. */
+    /** An open continuous job. */
     record Shipper(UUID job, long startedMicros) {}
 }

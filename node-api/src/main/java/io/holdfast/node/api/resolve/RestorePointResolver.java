@@ -13,6 +13,8 @@ import io.holdfast.node.api.RestorePointApi.Wish;
 import io.holdfast.node.api.resolve.BackupHistory.Service;
 import io.holdfast.node.api.resolve.BackupHistory.Shipper;
 import io.holdfast.node.api.resolve.BackupHistory.Shipping;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
@@ -33,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * Turns a wish into a backup and a moment, or into a refusal. A pure function of its {@link BackupHistory}.
  *
  * <ul>
- *   <li>Without a moment, it gives the newest stored state, shipped WAL included.
+ *   <li>Without a moment, it gives the newest stored state, continuous backups included.
  *   <li>It follows the machine that was in service, and refuses a gap or two histories.
  *   <li>It refuses a state that is suspect or bad, unless the wish says otherwise.
  * </ul>
@@ -81,8 +83,12 @@ public final class RestorePointResolver {
         return switch (wish.aim()) {
             case BACKUP -> withWalHint(lastBackup(wish.source()));
             case WHOLE_BACKUP -> lastBackup(wish.source());
-            case NEWEST -> server().map(this::newestState).orElseGet(() -> lastBackup(wish.source()));
-            case STATE_AT -> server().map(this::stateAt).orElseGet(() -> lastBackup(wish.source()));
+            case STATE ->
+                database().filter(named -> !Continuous.hasStates(named)).isPresent()
+                        ? withWalHint(lastBackup(wish.source()))
+                        : lastState();
+            case NEWEST -> server().map(this::newestState).orElseGet(this::lastState);
+            case STATE_AT, STATE_FROM -> server().map(this::stateAt).orElseGet(this::lastState);
             case MOMENT ->
                 database()
                         .map(database -> explainUnconfirmed(database, atMoment(database)))
@@ -129,6 +135,62 @@ public final class RestorePointResolver {
         return chooseAndExplain(source).map(Outcome::whole).orElseGet(answers::noBackup);
     }
 
+    /** The later of the last backup and the last continuous moment, for any source but a PostgreSQL server. */
+    private Outcome lastState() {
+        Optional<StoredBackup> scheduled = chooseAndExplain(wish.source());
+        Outcome plain = scheduled.map(Outcome::whole).orElseGet(answers::noBackup);
+        String source = database()
+                .or(() -> Optional.of(wish.source()).filter(path -> !path.isEmpty()))
+                .or(() -> scheduled
+                        .map(one -> one.facts().sources())
+                        .filter(all -> all.size() == 1)
+                        .map(List::getFirst))
+                .orElse("/");
+        // The files of a dump are only in a scheduled backup.
+        if (!Continuous.isPossible(source) || Source.isInFolder(source)) {
+            return plain;
+        }
+        ContinuousPoints points = new ContinuousPoints(history, source, wish.unclean() == Unclean.SKIP, nowMicros);
+        Optional<ContinuousPoints.Point> last = points.lastUpTo(limitMicros, scheduled);
+        if (wish.aim() == Aim.STATE_FROM) {
+            Optional<ContinuousPoints.Point> before = last;
+            last = last.flatMap(point -> points.firstFrom(Micros.toInstant(limitMicros), point))
+                    .or(() -> before);
+        }
+        // After a suspect state, a running job has none that is clean.
+        boolean endsAtMark = wish.unclean() == Unclean.SKIP
+                && last.filter(point -> !point.backup().facts().isClean()).isPresent();
+        if (!endsAtMark && !points.reachesBeyond(limitMicros)) {
+            Shipping shipping = history.shipping(source);
+            notePending(
+                    shipping,
+                    Micros.toInstant(limitMicros),
+                    Continuous.hasStates(source) ? Duration.ZERO : MAX_WAL_BACKLOG);
+            shipping.problem()
+                    .ifPresent(problem -> notes.add(
+                            "Continuous protection has stopped, so the source may have later changes: " + problem));
+        }
+        if (last.isEmpty()) {
+            scheduled.ifPresent(backup -> noteFollowedParts(source, backup));
+        }
+        return last.map(ContinuousPoints.Point::toOutcome).orElse(plain);
+    }
+
+    /** A restore has one backup, and each continuous source has backups of its own. */
+    private void noteFollowedParts(String folder, StoredBackup backup) {
+        backup.facts().sources().stream()
+                .filter(part -> !part.equals(folder)
+                        && !Source.isNamed(folder)
+                        && ClientResource.isIn(Source.path(part), folder))
+                .filter(part -> !history.shipping(part).jobs().isEmpty()
+                        || new ContinuousPoints(history, part, false, nowMicros)
+                                .lastUpTo(limitMicros, Optional.of(backup))
+                                .isPresent())
+                .forEach(part ->
+                        notes.add("%s is protected continuously. For its later changes, restore %s:%1$s by itself."
+                                .formatted(part, wish.client())));
+    }
+
     /** The last backup up to the wish's time. Notes which newer ones it passes over. */
     private Optional<StoredBackup> chooseAndExplain(String source) {
         boolean cleanOnly = wish.unclean() == Unclean.SKIP;
@@ -158,6 +220,12 @@ public final class RestorePointResolver {
                     .filter(wal -> !wal.endsBefore(found.backup()))
                     .ifPresent(_ -> notes.add(
                             "The WAL after that backup is not replayed. For the moment itself, use --until."));
+            database()
+                    .filter(named -> !WalSource.isBase(named)
+                            && !Continuous.hasStates(named)
+                            && !history.shipping(named).jobs().isEmpty())
+                    .ifPresent(_ -> notes.add(
+                            "The log after that backup is not replayed. For the moment itself, use --until."));
         }
         return outcome;
     }
@@ -212,7 +280,16 @@ public final class RestorePointResolver {
         }
         KeptLogs kept = new KeptLogs(history, answers, database);
         if (!WalSource.isBase(database)) {
-            return kept.find(moment, service.get(), Optional.empty());
+            ContinuousPoints points = new ContinuousPoints(history, database, false, nowMicros);
+            if (Continuous.hasStates(database)) {
+                return answers.noDatabase();
+            }
+            return points.covering(moment, service.get()).orElseGet(() -> {
+                if (!points.reachesBeyond(limitMicros)) {
+                    notePendingWal(history.shipping(database), moment);
+                }
+                return kept.find(moment, service.get(), Optional.empty());
+            });
         }
         ShippedWal wal = new ShippedWal(history, answers, database, nowMicros);
         return wal.covering(moment, service.get()).orElseGet(() -> {
@@ -226,7 +303,7 @@ public final class RestorePointResolver {
     /** Reads the machine in service from the confirmed backups around the moment; empty if the machine changes there. */
     private Optional<Service> inferService(String database) {
         BackupQuery dumps = query(database);
-        BackupQuery wal = WalSource.isBase(database) ? query(WalSource.of(database)) : dumps;
+        BackupQuery wal = query(WalSource.of(database)).continuous();
         List<StoredBackup> confirmed = history.backups()
                 .filter(one -> dumps.allows(one.facts()) || wal.allows(one.facts()))
                 .filter(one -> one.facts().fields().containsKey(BackupFacts.MACHINE))
@@ -255,10 +332,13 @@ public final class RestorePointResolver {
     }
 
     private void notePendingWal(Shipping shipping, Instant moment) {
+        notePending(shipping, moment, MAX_WAL_BACKLOG);
+    }
+
+    private void notePending(Shipping shipping, Instant moment, Duration backlog) {
         List<UUID> jobs = shipping.jobs().stream()
-                .filter(job -> !Micros.toInstant(job.startedMicros())
-                        .minus(MAX_WAL_BACKLOG)
-                        .isAfter(moment))
+                .filter(job ->
+                        !Micros.toInstant(job.startedMicros()).minus(backlog).isAfter(moment))
                 .map(Shipper::job)
                 .toList();
         pendingWal = jobs.isEmpty() && !shipping.isListing() ? null : new PendingWal(jobs, shipping.isListing());
@@ -273,6 +353,9 @@ public final class RestorePointResolver {
             return outcome;
         }
         StoredBackup backup = found.backup();
+        if (backup.facts().hasStates()) {
+            return backup.facts().isCleanAt(found.until()) ? outcome : answers.notClean(backup, lastClean());
+        }
         String source =
                 backup.facts().isContinuous() ? WalSource.baseOf(backup.facts().dataPiece()) : wish.source();
         long stateMicros = found.until().map(Micros::of).orElse(Micros.of(backup.walEnd()));
@@ -287,11 +370,11 @@ public final class RestorePointResolver {
     }
 
     /** What the same wish gives if it skips what is not clean; for a moment, the last clean backup before it. */
-    private Optional<StoredBackup> lastClean() {
-        Aim aim = wish.aim() == Aim.MOMENT || wish.aim() == Aim.STATE_AT ? Aim.BACKUP : wish.aim();
+    private Optional<Outcome.Found> lastClean() {
+        Aim aim = List.of(Aim.MOMENT, Aim.STATE_AT, Aim.STATE_FROM).contains(wish.aim()) ? Aim.STATE : wish.aim();
         Wish clean = new Wish(wish.client(), wish.source(), aim, wish.micros(), Unclean.SKIP, null);
         return new RestorePointResolver(history, clean, nowMicros).find() instanceof Outcome.Found found
-                ? Optional.of(found.backup())
+                ? Optional.of(found)
                 : Optional.empty();
     }
 }

@@ -128,6 +128,78 @@ class RestorePointResolverTest {
         assertThat(answer.refusal().message()).contains(words);
     }
 
+    private UUID states(int opened, Site machine, int... minutes) {
+        Coverage coverage = Coverage.at(at(minutes[0]));
+        for (int minute : minutes) {
+            coverage = coverage.plus(at(minute));
+        }
+        return add("/srv", "files/log", opened, machine, Map.of(Coverage.FIELD, coverage.text()));
+    }
+
+    private void assertState(Resolution answer, UUID backup, int minute) {
+        assertThat(answer.backup()).isEqualTo(backup);
+        assertThat(answer.until()).isEqualTo(minute < 0 ? null : Moment.of(micros(minute)));
+    }
+
+    @Test
+    void filesGetTheLaterOfTheirLastStateAndTheirLastBackup() {
+        UUID nightly = add("/srv", "files/full", 100, Site.LOCAL, Map.of());
+        UUID first = states(101, Site.LOCAL, 102, 110, 150);
+        UUID during = add("/srv", "files/incremental", 120, Site.LOCAL, Map.of());
+        UUID second = states(160, Site.LOCAL, 161, 170);
+
+        assertState(newest("/srv/a"), second, -1);
+        assertState(newest(""), second, -1);
+        assertState(resolve("/srv", Aim.STATE, 101, Unclean.REFUSE), nightly, -1);
+        assertState(resolve("/srv", Aim.STATE, 115, Unclean.REFUSE), first, 110);
+        assertState(resolve("/srv", Aim.STATE, 130, Unclean.REFUSE), during, -1);
+        assertState(resolve("/srv", Aim.STATE, 160, Unclean.REFUSE), first, -1);
+        assertState(resolve("/srv", Aim.STATE_FROM, 105, Unclean.REFUSE), first, 110);
+        assertState(resolve("/srv", Aim.STATE_FROM, 155, Unclean.REFUSE), second, 161);
+        assertState(resolve("/srv", Aim.BACKUP, -1, Unclean.REFUSE), during, -1);
+        shippers.add(new BackupHistory.Shipper(JOB, micros(171)));
+        assertThat(newest("/srv").pendingWal().jobs()).containsExactly(JOB);
+        assertThat(resolve("/srv", Aim.STATE, 165, Unclean.REFUSE).pendingWal()).isNull();
+    }
+
+    @Test
+    void theStatesOfAMachineThatWasCutOffEndWhenTheOtherTakesOver() {
+        add("/srv", "files/full", 100, Site.LOCAL, Map.of());
+        UUID late = states(101, Site.LOCAL, 102, 110, 150);
+        takeovers.put(micros(115), Site.DR);
+        assertState(newest("/srv"), late, 110);
+
+        UUID standIn = add("/srv", "files/full", 120, Site.DR, Map.of());
+        assertState(newest("/srv"), standIn, -1);
+    }
+
+    @Test
+    void anAttackWithinAJobLeavesItsEarlierStatesClean() {
+        add("/srv", "files/full", 100, Site.LOCAL, Map.of());
+        UUID attacked = states(101, Site.LOCAL, 102, 110, 150);
+        states(160, Site.LOCAL, 161);
+        markFrom(101, BackupMark.SUSPECT);
+        backups.get(1).facts().fields().put(BackupFacts.UNCLEAN, new Coverage(at(111), at(150)).text());
+
+        assertRefused(newest("/srv"), Reason.NOT_CLEAN, "The last clean one is of 1970-01-01T01:50:00Z");
+        assertRefused(resolve("/srv", Aim.STATE, 155, Unclean.REFUSE), Reason.NOT_CLEAN, "suspect");
+        assertState(resolve("/srv", Aim.NEWEST, -1, Unclean.SKIP), attacked, 110);
+        assertState(resolve("/srv", Aim.STATE, 140, Unclean.REFUSE), attacked, 110);
+    }
+
+    @Test
+    void aFollowedBinaryLogHasEverySecond() {
+        UUID dump = dump(CRM, 100, Site.LOCAL);
+        UUID log =
+                add(CRM, "mariadb/log", 102, Site.LOCAL, Map.of(Coverage.FIELD, new Coverage(at(101), at(160)).text()));
+
+        assertState(newest(CRM), log, -1);
+        assertState(moment(CRM, 133), log, 133);
+        assertState(resolve(CRM, Aim.STATE_FROM, 133, Unclean.REFUSE), log, 133);
+        assertState(resolve(CRM, Aim.STATE, 133, Unclean.REFUSE), dump, -1);
+        assertState(resolve("/mariadb:/crm/dump.sql", Aim.STATE, -1, Unclean.REFUSE), dump, -1);
+    }
+
     @Test
     void withoutAMomentTheShippedWalCounts() {
         UUID base = dump(SERVER, 100, Site.LOCAL);

@@ -86,6 +86,7 @@ public record ActionItem(String text, String button, String page) {
                     "unconfirmed",
                     "vanished",
                     "wal-stopped",
+                    "continuous-stopped",
                     "warned-backup" -> client;
             case "group-incomplete", "key-waits", "not-pushed", "orphaned", "warm-stopped" -> command;
             case "not-certified", "owner-asks" -> to("Read and answer", PageLinks.to("/do/owner/messages", "0", name));

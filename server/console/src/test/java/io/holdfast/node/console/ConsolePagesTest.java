@@ -294,7 +294,7 @@ class ConsolePagesTest extends HostedConsole {
 
     private static PlanRun run(String plan, String site, PlanRun.State state, PlanRun.Task... tasks) {
         return new PlanRun(
-                new PlanApi.PlanStart(ID, plan, false, null, false, null, false, false, null, false),
+                new PlanApi.PlanStart(ID, plan, false, null, false, null, false, false, null, false, false),
                 "ada",
                 site,
                 "2.dr",
@@ -303,6 +303,7 @@ class ConsolePagesTest extends HostedConsole {
                 null,
                 List.of(),
                 List.of(tasks),
+                null,
                 null);
     }
 

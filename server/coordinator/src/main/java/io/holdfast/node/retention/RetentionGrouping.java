@@ -16,9 +16,11 @@ import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Continuous;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.ScheduleResource;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.UndoCopy;
+import java.time.Duration;
 import java.time.ZoneId;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -67,7 +69,7 @@ final class RetentionGrouping {
     private void findLastOfGoneGuests(List<CatalogRecord> backups) {
         Set<String> seen = new HashSet<>();
         backups.stream()
-                .filter(backup -> guestsOf(backup).isPresent())
+                .filter(backup -> guestsOf(backup).isPresent() && !Continuous.isOf(backup))
                 .filter(backup -> !BackupFactsReader.of(queries.state(), backup).isGone())
                 .sorted(Comparator.comparingLong(CatalogRecord::backupTimeMicros)
                         .reversed())
@@ -89,6 +91,18 @@ final class RetentionGrouping {
         }
         String reason = "the last backup of guest " + guest + ", until that is released";
         return verdict.withRemark(reason).deferExpiry(reason, "the last backup of a vanished guest");
+    }
+
+    /** Keeps every moment of a continuous client's last day, whatever its policy counts. */
+    SiteRetentionPlan.Verdict keepLastDay(CatalogRecord backup, SiteRetentionPlan.Verdict verdict, long nowMicros) {
+        boolean isRecent = Continuous.isOf(backup)
+                && nowMicros - backup.backupTimeMicros()
+                        < Micros.of(Duration.ofDays(1).plus(Continuous.JOB_DURATION))
+                && queries.client(backup.client())
+                        .filter(client -> client.view().continuous())
+                        .isPresent();
+        String reason = "a continuous backup of the last day";
+        return isRecent ? verdict.deferExpiry(reason, reason) : verdict;
     }
 
     private Optional<FoundGuests> guestsOf(CatalogRecord backup) {

@@ -26,6 +26,7 @@ import io.holdfast.replication.state.LegalHold;
 import io.holdfast.replication.state.PendingExpiry;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Resource;
@@ -127,6 +128,7 @@ public final class RetentionService {
         return record.client()
                 + (imported ? " imported" : "")
                 + (UndoCopy.is(record) ? " undo" : "")
+                + (Continuous.isOf(record) ? " continuous" : "")
                 + (whole ? " " : " in part ")
                 + (imported
                         ? CatalogRecord.importSeries(record.piece(), record.dataPiece(), record.optional())
@@ -198,7 +200,8 @@ public final class RetentionService {
                     ? paused.get()
                     : ExpiryPostponement.apply(
                             record, grouping.marksOf(record), verdict, since, undeleteDelay, nowMicros);
-            decisions.add(new Decisions(row, grouping.keepLastOfGoneGuest(postponed)));
+            decisions.add(new Decisions(
+                    row, grouping.keepLastDay(row.record(), grouping.keepLastOfGoneGuest(postponed), nowMicros)));
         }
         return decisions;
     }

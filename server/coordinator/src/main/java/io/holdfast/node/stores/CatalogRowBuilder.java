@@ -65,12 +65,12 @@ public final class CatalogRowBuilder {
 
     /** Pre-scans a frame before the first {@link #next}, so that only a WAL job's last frame becomes a new backup. */
     public void preview(PieceHeader header) {
-        boolean mayCount = WalCheckpoints.isCheckpoint(header)
+        boolean mayCount = Checkpoints.isCheckpoint(header)
                 || state.job(header.job())
                         .filter(job -> job.state() != JobState.OPEN)
                         .isEmpty();
         if (Continuous.isOf(header.record()) && !header.part() && mayCount) {
-            lastFrameByWalJob.merge(header.job(), header, WalCheckpoints::later);
+            lastFrameByWalJob.merge(header.job(), header, Checkpoints::later);
         }
     }
 
@@ -84,7 +84,7 @@ public final class CatalogRowBuilder {
                 .or(() -> state.job(header.job()));
         Kind jobKind =
                 job.isEmpty() ? state.isJobDropped(header.job()) ? Kind.RECORDED : Kind.UNKNOWN : kind(job.get(), id);
-        boolean isCheckpoint = WalCheckpoints.isCheckpoint(header);
+        boolean isCheckpoint = Checkpoints.isCheckpoint(header);
         Kind kind = isCheckpoint && job.flatMap(JobRecord::row).isEmpty() ? checkpointKind(header, jobKind) : jobKind;
         if (header.part() || kind == Kind.LEFT_BEHIND) {
             return new Found(header, Kind.LEFT_BEHIND, new CatalogRow(header.record(), id));
@@ -97,7 +97,7 @@ public final class CatalogRowBuilder {
             return new Found(header, Kind.TWIN, new CatalogRow(header.record(), id));
         }
         CatalogRecord row = job.flatMap(JobRecord::row)
-                .orElseGet(() -> isCheckpoint ? WalCheckpoints.row(header).record() : rowFromHeader(header, kind));
+                .orElseGet(() -> isCheckpoint ? Checkpoints.row(header).record() : rowFromHeader(header, kind));
         if (JobRecord.hasAllSources(row)
                 && !row.optional().containsKey(CatalogRecord.IMPORTED)
                 && !row.optional().containsKey(JobRecord.PARTIAL_KEY)) {

@@ -5,6 +5,7 @@ import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.LossLedgerView.SourcePoint;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.jobs.ClusterHistory;
+import io.holdfast.node.jobs.ContinuousPlanner;
 import io.holdfast.node.state.BackupFactsReader;
 import io.holdfast.node.state.FoundGuests;
 import io.holdfast.node.state.StateQueries;
@@ -39,9 +40,14 @@ public final class LossLedgerSources {
                 .filter(job -> job.openedMicros() <= lossMicros && !job.isExpired())
                 .toList();
         Predicate<JobRecord> wasSafe = job -> job.isProtected() && job.protectedMicros() <= lossMicros;
-        Stream<Long> times = backups(state, jobs, wasSafe.and(JobRecord::isLiveBackup), source)
+        Stream<Long> times = backups(
+                        state,
+                        jobs,
+                        wasSafe.and(JobRecord::isLiveBackup),
+                        BackupQuery.UNDATED.containing(source),
+                        source)
                 .map(BackupFacts::timeMicros);
-        boolean mayReachFurther = client.view().shipWal() && WalSource.isBase(source);
+        boolean mayReachFurther = ContinuousPlanner.sourcesOf(state, client).contains(source);
         if (mayReachFurther) {
             // The last checkpoint that had arrived is listed after the failover. A returned site adds later ones.
             boolean hasReturned =
@@ -50,11 +56,18 @@ public final class LossLedgerSources {
                     && !hasReturned
                     && job.epoch().site() != state.epoch().site();
             List<JobRecord> shippers = jobs.stream()
-                    .filter(job -> ClusterHistory.shipsWalOf(job, source))
+                    .filter(job -> ClusterHistory.follows(job, source))
                     .toList();
             times = Stream.concat(
                     times,
-                    backups(state, shippers, wasSafe.or(isAdopted), WalSource.of(source))
+                    backups(
+                                    state,
+                                    shippers,
+                                    wasSafe.or(isAdopted),
+                                    BackupQuery.UNDATED
+                                            .containing(WalSource.of(source))
+                                            .continuous(),
+                                    source)
                             .map(wal -> Micros.of(Continuous.coveredUntil(wal.fields()))));
             mayReachFurther = shippers.stream()
                     .filter(isAdopted)
@@ -68,12 +81,12 @@ public final class LossLedgerSources {
     }
 
     private static Stream<BackupFacts> backups(
-            ClusterState state, List<JobRecord> jobs, Predicate<JobRecord> filter, String source) {
-        BackupQuery query = BackupQuery.UNDATED.containing(source).clean();
+            ClusterState state, List<JobRecord> jobs, Predicate<JobRecord> filter, BackupQuery query, String source) {
         return jobs.stream()
                 .filter(filter)
                 .flatMap(job -> job.row().stream())
                 .map(row -> BackupFactsReader.of(state, row))
-                .filter(backup -> query.allows(backup) && !backup.lacks().contains(source));
+                .filter(backup ->
+                        query.clean().allows(backup) && !backup.lacks().contains(source));
     }
 }

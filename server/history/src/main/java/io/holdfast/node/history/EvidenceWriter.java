@@ -37,7 +37,7 @@ public final class EvidenceWriter {
     private static final long RPO_INTERVAL_MICROS = Micros.of(Duration.ofMinutes(15));
     private static final long MAX_WAIT_FOR_WAL_MICROS = Micros.of(Duration.ofMinutes(2));
 
-    private final Function<Client, List<ClientView.Wal>> walStatus;
+    private final Function<Client, List<ClientView.Wal>> continuousStatus;
     private final Consumer<StateCommand> submit;
     private final Set<UUID> recorded = new HashSet<>();
 
@@ -47,8 +47,8 @@ public final class EvidenceWriter {
     private long rpoWrittenMicros;
 
     /** @param submit writes to the cluster state */
-    public EvidenceWriter(Function<Client, List<ClientView.Wal>> walStatus, Consumer<StateCommand> submit) {
-        this.walStatus = walStatus;
+    public EvidenceWriter(Function<Client, List<ClientView.Wal>> continuousStatus, Consumer<StateCommand> submit) {
+        this.continuousStatus = continuousStatus;
         this.submit = submit;
     }
 
@@ -63,9 +63,9 @@ public final class EvidenceWriter {
                 walLags.computeIfAbsent(BackupHistoryStore.epochDay(nowMicros), _ -> new HashMap<>());
         walLags.keySet().removeIf(day -> day < BackupHistoryStore.epochDay(nowMicros) - 1);
         for (Client client : queries.clients()) {
-            if (client.view().shipWal() && !client.view().retired()) {
+            if (!client.view().continuousSources().isEmpty()) {
                 Objectives objectives = Objectives.of(queries, client.id());
-                walStatus.apply(client).stream()
+                continuousStatus.apply(client).stream()
                         .flatMap(wal -> Stream.ofNullable(
                                 objectives.atBothSites() ? wal.protectedSeconds() : wal.storedSeconds()))
                         .forEach(lag -> lags.merge(

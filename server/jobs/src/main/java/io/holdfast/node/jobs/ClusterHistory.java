@@ -10,6 +10,7 @@ import io.holdfast.node.state.MachinesInService;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.WalSource;
@@ -32,7 +33,7 @@ public record ClusterHistory(
         UUID client,
         Supplier<Stream<StoredBackup>> listed,
         Function<Requests.Listing, List<EntryView>> ls,
-        Supplier<List<ClientView.Wal>> walStatus)
+        Supplier<List<ClientView.Wal>> continuousStatus)
         implements BackupHistory {
 
     @Override
@@ -62,21 +63,26 @@ public record ClusterHistory(
     }
 
     @Override
-    public Shipping shipping(String server) {
+    public Shipping shipping(String source) {
         return Shipping.of(
                 state.jobsOf(client).stream()
-                        .filter(job -> job.state() == JobState.OPEN && shipsWalOf(job, server))
+                        .filter(job -> job.state() == JobState.OPEN
+                                && job.isContinuous()
+                                && ClientResource.isIn(source, sourceOf(job)))
                         .map(job -> new Shipper(job.id(), job.openedMicros()))
                         .toList(),
-                walStatus.get().stream()
-                        .filter(wal -> wal.source().equals(server))
+                continuousStatus.get().stream()
+                        .filter(status -> ClientResource.isIn(source, status.source()))
                         .findFirst());
     }
 
-    /** Whether a job ships the WAL of a source, such as {@code pgbase://main}. */
-    public static boolean shipsWalOf(JobRecord job, String source) {
-        return job.isContinuous()
-                && WalSource.isBase(source)
-                && Source.place(job.input()).equals(WalSource.of(source));
+    /** Whether a job is the continuous one of a client's source, such as {@code pgbase://main}. */
+    public static boolean follows(JobRecord job, String source) {
+        return job.isContinuous() && sourceOf(job).equals(source);
+    }
+
+    /** The client's source that a continuous job follows. */
+    public static String sourceOf(JobRecord job) {
+        return WalSource.baseOf(Source.place(job.input()));
     }
 }

@@ -101,7 +101,7 @@ public final class InPlaceRestores {
                 .toList();
     }
 
-    private static boolean replacesPartOf(JobRecord restore, String source) {
+    static boolean replacesPartOf(JobRecord restore, String source) {
         if (sourcesConfirmedBy(restore).anyMatch(written -> ClientResource.overlap(source, written))) {
             return true;
         }
@@ -232,11 +232,9 @@ public final class InPlaceRestores {
      * @param history the client's backups since about its time
      */
     static boolean hasLatestData(BackupFacts restored, String source, List<BackupFacts> history) {
-        List<BackupQuery> queries = Stream.concat(
-                        Stream.of(source),
-                        Stream.of(source).filter(WalSource::isBase).map(WalSource::of))
-                .map(BackupQuery.UNDATED::containing)
-                .toList();
+        List<BackupQuery> queries = List.of(
+                BackupQuery.UNDATED.containing(source),
+                BackupQuery.UNDATED.containing(WalSource.of(source)).continuous());
         return queries.stream().noneMatch(query -> query.isUnconfirmed(restored))
                 && history.stream()
                         .filter(other -> endMicros(other) > endMicros(restored)

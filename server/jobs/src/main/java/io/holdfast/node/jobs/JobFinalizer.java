@@ -28,7 +28,7 @@ import io.holdfast.replication.state.StateCommand;
 import io.holdfast.replication.state.StorePosition;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
-import io.holdfast.standard.Coverage;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FileChanges;
@@ -360,7 +360,7 @@ final class JobFinalizer {
             Map<String, String> fields = new TreeMap<>();
             fields.put("root", piece.header().root().toString());
             fields.put("files", Long.toString(outcome.getFilesTotal()));
-            for (String field : List.of(TagRule.FIELD, Coverage.FIELD)) {
+            for (String field : job.isContinuous() ? Continuous.AGENT_FIELDS : List.of(TagRule.FIELD)) {
                 Optional.ofNullable(piece.header().record().optional().get(field))
                         .ifPresent(value -> fields.put(field, value));
             }

@@ -1,5 +1,6 @@
 package io.holdfast.node.jobs;
 
+import com.google.common.primitives.Longs;
 import io.holdfast.agent.proto.v1.BackupOrder;
 import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.OpenSessionRequest.Purpose;
@@ -10,6 +11,7 @@ import io.holdfast.agent.proto.v1.TicketBody;
 import io.holdfast.agent.proto.v1.Told;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.node.api.ApiException;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
@@ -19,14 +21,18 @@ import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.standard.Source;
 import io.holdfast.transport.wire.RemoteException;
 import io.holdfast.transport.wire.WireCodec;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 
@@ -50,8 +56,7 @@ public final class JobOrderFactory {
             new ComparisonPlanner(queries, rpcClients, job).addTo(order.getBackupBuilder(), ticket);
             return withTicket(rpcClients, order.build(), ticket, order.getOutput());
         }
-        UUID piece = job.piece().orElseThrow();
-        CatalogRow row = rpcClients.catalogRow(queries, piece);
+        CatalogRow row = restoredRow(rpcClients, queries, job);
         JobOrder order = restoreOrder(queries, job, row.record(), row.header(), rpcClients.context());
         // A dry run of a database restore needs content: it reads the dump's metadata.
         boolean namesOnly = order.getRestore().getDryRun()
@@ -67,6 +72,26 @@ public final class JobOrderFactory {
                                 row.header())
                         .setNamesOnly(namesOnly),
                 order.getInput());
+    }
+
+    /** The backup that a restore reads. A checkpoint is in no catalog, and is asked of the store. */
+    static CatalogRow restoredRow(NodeRpcClients rpcClients, StateQueries queries, JobRecord restore)
+            throws RemoteException {
+        UUID piece = restore.piece().orElseThrow();
+        Optional<ChunkId> checkpoint = restore.input()
+                .param(RestoreSpec.CHECKPOINT_PARAM)
+                .map(hex -> ChunkId.of(HexFormat.of().parseHex(hex)));
+        if (checkpoint.isEmpty()) {
+            return rpcClients.catalogRow(queries, piece);
+        }
+        Endpoint storage = JobMachine.addressResolver(queries, restore)
+                .toPhysicalForRead(restore.input(), piece)
+                .endpoint();
+        return rpcClients
+                .findPiece(storage, checkpoint.get())
+                .map(found -> new CatalogRow(found.header().record(), checkpoint.get()))
+                .orElseThrow(() -> ApiException.notFound(
+                        "Storage " + storage + " lacks checkpoint " + piece, "A later one is applied by itself"));
     }
 
     private static JobOrder withTicket(
@@ -120,6 +145,9 @@ public final class JobOrderFactory {
         }
         if (job.isUndoCopy()) {
             UndoPlanner.addTo(backup, job);
+        }
+        if (job.isContinuous()) {
+            ContinuousPlanner.addTo(backup, queries, job, row);
         }
         return JobOrder.newBuilder()
                 .setContext(context)
@@ -194,7 +222,8 @@ public final class JobOrderFactory {
     public static Told reportedSize(CatalogRecord row) {
         return Told.newBuilder()
                 .setBytes(row.sizeBytes())
-                .setFiles(Long.parseLong(row.optional().getOrDefault("files", "0")))
+                .setFiles(
+                        Objects.requireNonNullElse(Longs.tryParse(row.optional().getOrDefault("files", "")), 0L))
                 .build();
     }
 

@@ -27,6 +27,7 @@ import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.standard.Retention;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
+import io.holdfast.standard.SourceKind;
 import io.holdfast.standard.SourcePattern;
 import io.holdfast.standard.UndoCopy;
 import io.holdfast.standard.Uuid7;
@@ -209,6 +210,16 @@ public final class JobPlanner {
     /** A restore of a catalogued piece onto a client. The paths that {@code wanted} includes may be absolute. */
     public static Job restore(CatalogRecord row, Client target, RestoreSpec wanted, UUID job) {
         String from = wanted.from();
+        if (wanted.until().isPresent()
+                && !Continuous.hasStates(row)
+                && (wanted.writesFiles()
+                        || SourceKind.targetsOf(SourceKind.LIBVIRT.method())
+                                .contains(Source.parse(wanted.target()).method()))) {
+            throw ApiException.usage(
+                    "Backup %s has only one state, so none of %s"
+                            .formatted(row.piece(), wanted.until().get()),
+                    "Name no moment");
+        }
         if (!wanted.writesFiles()) {
             NamedSourcePlanner.requireRestorable(row, from, wanted.include(), Source.parse(wanted.target()));
         }

@@ -209,12 +209,25 @@ record MissingSourceDetector(String source, Kind kind, long previousCount, long 
                 : Optional.empty();
     }
 
+    /** The fewest files that a state of a folder must have, by its last backup that had all of it. */
+    static long minFiles(ClusterState state, JobRecord job, String folder) {
+        long had = earlierBackups(state, job.client())
+                .flatMap(backup -> fileCount(backup, folder).stream())
+                .findFirst()
+                .orElse(0L);
+        return smallestAccepted(state, job, had);
+    }
+
     private static boolean hasShrunk(ClusterState state, JobRecord job, long previousCount, long files) {
+        return previousCount >= MIN_FILES && files < smallestAccepted(state, job, previousCount);
+    }
+
+    private static long smallestAccepted(ClusterState state, JobRecord job, long previousCount) {
         StateQueries queries = StateQueries.of(state);
         int percent = queries.client(job.client())
                 .map(client -> queries.policy(client).maxShrink())
                 .orElse(PolicyResource.USUAL_SHRINK);
-        return previousCount >= MIN_FILES && files < previousCount * (100 - percent) / 100;
+        return previousCount >= MIN_FILES ? previousCount * (100 - percent) / 100 : 0;
     }
 
     boolean isReportedByAgent() {

@@ -24,6 +24,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.BiPredicate;
+import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -267,19 +268,23 @@ public final class NamedSourcePlanner {
                 .toList());
     }
 
-    /** Returns the jobs of {@link #previousPieces}. A WAL backup also builds on its server's base backup. */
+    /** Returns the jobs of {@link #previousPieces}. A continuous one builds on its source's last continuous and last scheduled backup. */
     static List<JobRecord> previousBackups(ClusterState state, JobRecord backup, CatalogRecord planned) {
         Site machine = isMadeAt(planned, Site.DR) ? Site.DR : Site.LOCAL;
         BiPredicate<UUID, Long> revoked = state.revokedSince();
-        return Source.allOf(backup.input()).stream()
-                .map(Source::toString)
-                .flatMap(source ->
-                        WalSource.isWal(source) ? Stream.of(source, WalSource.baseOf(source)) : Stream.of(source))
-                .flatMap(source -> JobOrderFactory.baseJobs(state, backup)
-                        .filter(job -> !revoked.test(job.client(), job.openedMicros()))
-                        .filter(job ->
-                                job.row().filter(r -> isMadeAt(r, machine)).isPresent())
-                        .filter(job -> job.row().filter(r -> hasDump(r, source)).isPresent())
+        String followed = Source.place(backup.input());
+        long since = backup.isContinuous() ? ContinuousPlanner.historyStartMicros(state, backup.client(), followed) : 0;
+        Stream<Predicate<CatalogRecord>> wanted = backup.isContinuous()
+                ? Stream.of(
+                        row -> Continuous.isOf(row) && row.dataPiece().equals(followed),
+                        row -> ContinuousPlanner.isBaseOf(row, followed))
+                : Source.allOf(backup.input()).stream().map(source -> row -> hasDump(row, source.toString()));
+        return wanted.flatMap(hasSource -> JobOrderFactory.baseJobs(state, backup)
+                        .filter(job -> job.openedMicros() >= since && !revoked.test(job.client(), job.openedMicros()))
+                        .filter(job -> job.row()
+                                .filter(r -> isMadeAt(r, machine))
+                                .filter(hasSource)
+                                .isPresent())
                         .limit(1))
                 .distinct()
                 .sorted((a, b) -> Long.compare(b.openedMicros(), a.openedMicros()))

@@ -41,6 +41,10 @@ final class RansomwareRule {
         return Optional.empty();
     }
 
+    static boolean hasManyEncrypted(FileChanges changes) {
+        return changes.encrypted() >= MIN_FILES;
+    }
+
     /** A deleted file counts only if one was added for it: {@code git gc} packs hundreds into one. */
     private static long replacedFiles(FileChanges changes) {
         return changes.changed() + Math.min(changes.deleted(), changes.added());

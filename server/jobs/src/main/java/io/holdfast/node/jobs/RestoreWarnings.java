@@ -102,8 +102,8 @@ record RestoreWarnings(RaftClusterStateStore stateStore, NodeRpcClients rpcClien
         try {
             return known.isPresent()
                     ? known
-                    : Optional.of(
-                            rpcClients.catalogRow(stateStore.queries(), piece).record());
+                    : Optional.of(JobOrderFactory.restoredRow(rpcClients, stateStore.queries(), restore)
+                            .record());
         } catch (RemoteException | ApiException e) {
             return Optional.empty();
         }

@@ -9,7 +9,6 @@ import io.holdfast.node.jobs.LateBackupHolds;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.Site;
-import io.holdfast.standard.WalSource;
 import java.util.List;
 import java.util.Objects;
 import java.util.UUID;
@@ -28,9 +27,9 @@ public final class LateBackupGuard {
                 .filter(task -> run.mode() != RunMode.TEST && isTakeover(state, task))
                 .toList();
         for (PlanRun.Task task : takeovers) {
-            if (run.mode() == RunMode.MOVE && WalSource.isBase(task.subject()) && isWalUnlisted.test(clientOf(task))) {
+            if (run.mode() == RunMode.MOVE && isWalUnlisted.test(clientOf(task))) {
                 throw ApiException.unavailable(
-                        "Not all WAL of client %s is listed yet, so production may lack some; nothing was stopped"
+                        "Not all continuous backups of client %s are listed yet, so production may lack some; nothing was stopped"
                                 .formatted(task.clientName()),
                         "Try again in a few seconds. If this lasts, see whether the storages answer: holdfast status");
             }

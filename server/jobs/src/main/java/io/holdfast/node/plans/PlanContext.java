@@ -1,5 +1,6 @@
 package io.holdfast.node.plans;
 
+import io.holdfast.chunk.PieceHeader;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Audit;
 import io.holdfast.node.api.BrowseApi;
@@ -22,6 +23,7 @@ import io.holdfast.transport.wire.RemoteException;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -34,7 +36,8 @@ import org.slf4j.LoggerFactory;
  * The parts of the leader through which plans and warm stand-ins act.
  *
  * @param openBackup opens a backup with its lock, subject to the ack policy
- * @param rollOverWal ends a job that ships WAL, whose successor begins at once; false if it goes on
+ * @param rollOver ends a continuous job, whose successor begins at once; false if it goes on
+ * @param replicatedCheckpoint the newest clean checkpoint of an open job that DR has
  * @param ls asks an agent for the names in a backup
  * @param switchover blocks until the switchover has ended
  */
@@ -44,8 +47,9 @@ public record PlanContext(
         JobRunner jobRunner,
         JobProgressTracker progressTracker,
         BiConsumer<Client, Job> openBackup,
-        Function<Client, List<ClientView.Wal>> walStatus,
-        Predicate<JobRecord> rollOverWal,
+        Function<Client, List<ClientView.Wal>> continuousStatus,
+        Predicate<JobRecord> rollOver,
+        Function<JobRecord, Optional<PieceHeader>> replicatedCheckpoint,
         Function<Requests.Listing, List<EntryView>> ls,
         Function<BrowseApi.Comparison, BrowseApi.ChangeList> compare,
         BiConsumer<Client, Endpoint> pushHooks,
@@ -68,9 +72,9 @@ public record PlanContext(
         }
     }
 
-    /** Whether a client has stored WAL that is not yet a backup, because its job was interrupted. */
+    /** Whether a client has a checkpoint that is no backup yet, because its job was interrupted. */
     boolean isWalUnlisted(UUID client) {
-        return stateStore.queries().client(client).map(walStatus).orElse(List.of()).stream()
+        return stateStore.queries().client(client).map(continuousStatus).orElse(List.of()).stream()
                 .anyMatch(wal -> Boolean.TRUE.equals(wal.listing()));
     }
 

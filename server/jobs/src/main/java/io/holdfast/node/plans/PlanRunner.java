@@ -215,7 +215,7 @@ public final class PlanRunner implements Runnable {
         for (String name : testSchedule.takeDue(queries, context.clock().instant(), uptime.elapsed())) {
             try {
                 var request = new PlanApi.PlanStart(
-                        context.newId(), name, true, null, false, null, false, false, null, false);
+                        context.newId(), name, true, null, false, null, false, false, null, false, false);
                 var _ = start(context, request, SCHEDULE);
             } catch (ApiException e) {
                 LOG.warn("Plan {} is not tested: {}", name, e.getMessage());
@@ -265,8 +265,9 @@ public final class PlanRunner implements Runnable {
         if (known.isPresent()) {
             return known.get().run();
         }
-        PlanRun run = RunPlanner.plan(queries, request, by, context.now());
-        LateBackupGuard.check(queries.state(), run, context::isWalUnlisted);
+        PlanRun planned = RunPlanner.plan(queries, request, by, context.now());
+        LateBackupGuard.check(queries.state(), planned, context::isWalUnlisted);
+        PlanRun run = CommonMoment.addTo(context, planned);
         requireBackupsBeforeStop(context, run);
         List<RunStore.Stored> rivals = RunStore.all(queries.state()).stream()
                 .filter(other -> !other.run().state().hasEnded()

@@ -168,7 +168,7 @@ public final class Plans {
     /** What only the planned tasks show, such as a late backup that they would pass over. */
     private static Optional<String> refusalOfWayHome(StateQueries queries, PlanResource plan, long nowMicros) {
         var request = new PlanApi.PlanStart(
-                new UUID(0, 0), plan.name(), false, Site.LOCAL.word(), true, null, false, false, null, false);
+                new UUID(0, 0), plan.name(), false, Site.LOCAL.word(), true, null, false, false, null, false, false);
         try {
             LateBackupGuard.check(
                     queries.state(), RunPlanner.plan(queries, request, "", Moment.of(nowMicros)), _ -> false);

@@ -1,5 +1,6 @@
 package io.holdfast.node.plans;
 
+import io.holdfast.chunk.ChunkId;
 import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.RestorePointApi.Resolution;
@@ -8,7 +9,7 @@ import io.holdfast.node.state.BackupFactsReader;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
-import io.holdfast.standard.Continuous;
+import io.holdfast.standard.Coverage;
 import io.holdfast.standard.Micros;
 import java.time.Instant;
 import java.util.Comparator;
@@ -21,9 +22,14 @@ import java.util.stream.Stream;
  * The backup from which one source is recovered, as the resolver has chosen it. Pure.
  *
  * @param source the client's source, which for a WAL backup is its {@code pgbase} source
- * @param until the moment up to which WAL is replayed; empty for all of it
+ * @param until the moment of a continuous backup; empty for its last
+ * @param checkpoint the PIECE frame, if the backup is that of a running job
  */
-record RecoveryPoint(String source, CatalogRecord backup, Optional<Instant> until) {
+record RecoveryPoint(String source, CatalogRecord backup, Optional<Instant> until, Optional<ChunkId> checkpoint) {
+
+    RecoveryPoint(String source, CatalogRecord backup, Optional<Instant> until) {
+        this(source, backup, until, Optional.empty());
+    }
 
     /** The time of the data, in epoch microseconds. */
     long micros() {
@@ -31,9 +37,9 @@ record RecoveryPoint(String source, CatalogRecord backup, Optional<Instant> unti
     }
 
     static long microsOf(CatalogRecord backup) {
-        return Math.max(
-                backup.backupTimeMicros(),
-                Moment.at(Continuous.coveredUntil(backup.optional())).micros());
+        return Coverage.of(backup.optional())
+                .map(span -> Micros.of(span.until()))
+                .orElse(backup.backupTimeMicros());
     }
 
     /**

@@ -120,7 +120,8 @@ public final class RunPlanner {
                 request.lastClean(),
                 request.trusted() || plan.trusted(),
                 null,
-                request.noUndo());
+                request.noUndo(),
+                request.newest());
         return new PlanRun(
                 stored,
                 by,
@@ -131,7 +132,8 @@ public final class RunPlanner {
                 null,
                 stages,
                 tasks,
-                plan.definition());
+                plan.definition(),
+                null);
     }
 
     private void requireSomethingToRecover() {

@@ -118,6 +118,15 @@ public final class RunStore {
                 .collect(Collectors.toSet());
     }
 
+    /** Whether a run is at work on a client's machines. */
+    public static boolean isChanging(ClusterState state, UUID client) {
+        return all(state).stream()
+                .map(Stored::run)
+                .anyMatch(run -> run.state() == PlanRun.State.RUNNING
+                        && run.changesClients()
+                        && run.clients().contains(client));
+    }
+
     /** Whether a run has shut down or restores a server on a machine, and has yet to start it. */
     public static boolean keepsDown(ClusterState state, UUID client, Site machine, String server) {
         return all(state).stream()

@@ -23,6 +23,7 @@ import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.SourceKind;
 import io.holdfast.standard.WalSource;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -160,7 +161,13 @@ final class SourceRestores {
         Job job = JobPlanner.restore(
                 backup, client, spec.withPaths(from, List.of()).withUntil(point.until()), id);
         job = JobPlanner.withInputParam(job, Identifier.keyValue(RestoreSpec.SOURCE_PARAM, source));
-        for (Identifier.Param param : inputParams) {
+        List<Identifier.Param> params = new ArrayList<>(inputParams);
+        point.checkpoint()
+                .ifPresent(header -> params.add(Identifier.keyValue(RestoreSpec.CHECKPOINT_PARAM, header.toString())));
+        if (spec.has(Flag.WARM) && Continuous.isOf(backup)) {
+            params.add(Identifier.keyValue(RestoreSpec.AS_OF_PARAM, Long.toString(point.micros() / 1_000_000)));
+        }
+        for (Identifier.Param param : params) {
             job = JobPlanner.withInputParam(job, param);
         }
         if (machine != MachinesInService.addressedMachine(client.view(), queries.activeSite())) {

@@ -4,6 +4,7 @@ import io.grpc.StatusRuntimeException;
 import io.holdfast.agent.proto.v1.DescribeRequest;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.api.PlanRun.Kind;
 import io.holdfast.node.api.PlanRun.Task;
@@ -24,9 +25,11 @@ import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.WalSource;
 import io.holdfast.transport.wire.RemoteException;
 import java.time.Duration;
 import java.util.List;
@@ -98,6 +101,30 @@ record TaskLookup(PlanContext context, PlanRun run, Task task) {
 
     /** The passive site's machine reads from that site's store, which is sure to have only protected backups. */
     Answer resolve(Client client) {
+        Answer own = resolve(client, wish(client));
+        Moment common = run.moment();
+        if (common == null
+                || own.point()
+                        .filter(point -> Continuous.isOf(point.backup()) && point.micros() > common.micros())
+                        .isEmpty()) {
+            return own;
+        }
+        return resolve(client, Aim.STATE_FROM, common.micros());
+    }
+
+    /** As {@link #resolve(Client)}, whatever moment the run has. */
+    Answer resolveAlone(Client client) {
+        return resolve(client, wish(client));
+    }
+
+    Answer resolve(Client client, Aim aim, long micros) {
+        return resolve(
+                client,
+                new Wish(
+                        client.name(), task.subject(), aim, micros, wish(client).unclean(), null));
+    }
+
+    private Answer resolve(Client client, Wish wish) {
         ClusterState state = context.stateStore().state();
         boolean needsProtected = isOtherMachine(client);
         Set<UUID> unprotected = state.jobsOf(client.id()).stream()
@@ -113,14 +140,14 @@ record TaskLookup(PlanContext context, PlanRun run, Task task) {
                         client.id(),
                         RecoveryPoint.describe(state, backups),
                         context.ls(),
-                        () -> context.walStatus().apply(client)),
-                wish(client),
+                        () -> context.continuousStatus().apply(client)),
+                wish,
                 context.nowMicros());
         return new Answer(resolution, RecoveryPoint.of(task.subject(), resolution, backups));
     }
 
     /**
-     * Lets the WAL that the restore needs become a backup. Only a run that changes clients ends jobs for that.
+     * Lets the checkpoint that the restore needs become a backup. Only a run that changes clients ends jobs for that.
      *
      * @throws ApiException UNAVAILABLE until it is listed, or the resolver's refusal
      */
@@ -130,7 +157,7 @@ record TaskLookup(PlanContext context, PlanRun run, Task task) {
         if (pending != null && run.changesClients()) {
             pending.jobs().forEach(job -> context.stateStore().state().job(job).ifPresent(context::cancel));
             throw ApiException.unavailable(
-                    "The newest WAL is not listed yet", "See whether the storage answers: holdfast status");
+                    "The newest data is not listed yet", "See whether the storage answers: holdfast status");
         }
         return answer.point()
                 .orElseThrow(() ->
@@ -162,10 +189,14 @@ record TaskLookup(PlanContext context, PlanRun run, Task task) {
                 || run.mode() == RunMode.TEST
                 || task.kind() == Kind.WARM
                 || (task.kind() == Kind.PREVIEW && run.mode() == RunMode.MOVE);
+        // A move has just backed up all but the servers that ship WAL, and a dump is quicker than an older one with its
+        // log.
+        boolean takesLastBackup =
+                run.mode() == RunMode.MOVE && task.kind() == Kind.RESTORE && !WalSource.isBase(task.subject());
         return new Wish(
                 client.name(),
                 task.subject(),
-                isPast ? Aim.STATE_AT : Aim.NEWEST,
+                isPast ? Aim.STATE_AT : takesLastBackup ? Aim.BACKUP : Aim.NEWEST,
                 isPast ? at : null,
                 skips ? Unclean.SKIP : Unclean.REFUSE,
                 null);
@@ -182,8 +213,10 @@ record TaskLookup(PlanContext context, PlanRun run, Task task) {
                     case TWO_HISTORIES -> "Restore the right one by its id, confirm the machine, and retry";
                     case GAP ->
                         isWalPending
-                                ? "A real run first ends the job that ships WAL, which may have that moment"
-                                : "Run the plan with another time, or with none";
+                                ? "A real run first ends the continuous job, which may have that moment"
+                                : run.moment() == null
+                                        ? "Run the plan with another time, or with none"
+                                        : "Run the plan with another time, or with --newest";
                     case NO_BACKUP, NO_DATABASE -> refusal.next();
                 });
     }

@@ -316,13 +316,13 @@ final class TaskWorker {
         };
     }
 
-    /** Makes a protected backup of the WAL that a recovery would find. Without it, the test only has older data. */
+    /** Makes a protected backup of the checkpoint that a recovery would find. Without it, the test only has older data. */
     private void listWal(Client client) throws InterruptedException {
         long deadline = context.nowMicros() + Micros.of(TaskLookup.MAX_WAIT_FOR_WAL);
         for (JobRecord shipper : context.stateStore().state().jobsOf(client.id())) {
             if (shipper.state() == JobState.OPEN
-                    && ClusterHistory.shipsWalOf(shipper, task.subject())
-                    && context.rollOverWal().test(shipper)) {
+                    && ClusterHistory.follows(shipper, task.subject())
+                    && context.rollOver().test(shipper)) {
                 while (context.nowMicros() < deadline
                         && context.stateStore()
                                 .state()
@@ -345,8 +345,46 @@ final class TaskWorker {
             context.stateStore()
                     .submit(RunStore.putScreen(run, index, outcome.getScreen().toByteArray()));
         }
-        return new RestoreReport(context.stateStore().state(), run, task, client, job)
+        TaskResult result = new RestoreReport(context.stateStore().state(), run, task, client, job)
                 .result(() -> lookup.backups(client));
+        return job.state().isComplete()
+                ? new TaskResult(result.state(), holdNewerData(client, job) + result.message())
+                : result;
+    }
+
+    /** Holds what a recovery has left out for the sake of its moment, and returns a sentence that names it; empty if there is nothing. */
+    private String holdNewerData(Client client, JobRecord restore) {
+        if (run.moment() == null || run.mode() != RunMode.RECOVER || !run.changesClients()) {
+            return "";
+        }
+        long restored = RestoreSpec.of(restore.job())
+                .until()
+                .map(Micros::of)
+                .orElse(run.moment().micros());
+        CatalogRecord newest = lookup.resolveAlone(client)
+                .point()
+                .map(RecoveryPoint::backup)
+                .filter(row -> Continuous.isOf(row) && BackupFacts.of(row).isOf(machine.peer()))
+                .filter(row -> Micros.of(Continuous.lastChange(row.optional())) > restored)
+                .orElse(null);
+        if (newest == null) {
+            return "";
+        }
+        long until = RecoveryPoint.microsOf(newest);
+        synchronized (context) {
+            LateBackupHolds.add(
+                            context.stateStore().state(),
+                            new LateBackup(
+                                    newest.piece(),
+                                    client.id(),
+                                    machine.peer(),
+                                    List.of(newest.dataPiece()),
+                                    restored,
+                                    until,
+                                    true))
+                    .forEach(context.stateStore()::submit);
+        }
+        return "Its newer data, up to %s, is held in backup %s. ".formatted(Micros.toInstant(until), newest.piece());
     }
 
     private void open(Client client, RecoveryPoint point, Purpose purpose) {
@@ -590,7 +628,7 @@ final class TaskWorker {
         Optional<UUID> shipper = Optional.empty();
         while (context.nowMicros() - since < Micros.of(Outage.MAX)) {
             List<JobRecord> jobs = context.stateStore().state().jobsOf(client.id()).stream()
-                    .filter(job -> ClusterHistory.shipsWalOf(job, task.subject())
+                    .filter(job -> ClusterHistory.follows(job, task.subject())
                             && JobMachine.siteOf(job, client.view()) == machine)
                     .toList();
             if (jobs.isEmpty()) {

@@ -1,5 +1,6 @@
 package io.holdfast.node.plans;
 
+import io.holdfast.chunk.PieceHeader;
 import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PlanRun;
@@ -14,19 +15,24 @@ import io.holdfast.node.api.resolve.RestorePointResolver;
 import io.holdfast.node.jobs.ClusterHistory;
 import io.holdfast.node.jobs.JobMachine;
 import io.holdfast.node.state.BackupFactsReader;
+import io.holdfast.node.state.BackupMarks;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Micros;
+import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.RestoreSpec.Flag;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.WalSource;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
@@ -38,13 +44,28 @@ public final class WarmCopies {
     /** Longer than the pause between two jobs that ship WAL. */
     private static final Duration MAX_WAL_PAUSE = Duration.ofMinutes(2);
 
+    /** How often a stand-in follows a continuous job. */
+    private static final Duration FOLLOW_INTERVAL = Duration.ofSeconds(30);
+
     private final StateQueries queries;
     private final Client client;
     private final long nowMicros;
     private final List<JobRecord> jobs;
     private final MachinesInService machines;
+    private final Function<JobRecord, Optional<PieceHeader>> replicatedCheckpoint;
 
+    /** Knows no checkpoint of a running job. */
     WarmCopies(StateQueries queries, Client client, long nowMicros) {
+        this(queries, client, nowMicros, _ -> Optional.empty());
+    }
+
+    /** @param replicatedCheckpoint as in {@link PlanContext} */
+    WarmCopies(
+            StateQueries queries,
+            Client client,
+            long nowMicros,
+            Function<JobRecord, Optional<PieceHeader>> replicatedCheckpoint) {
+        this.replicatedCheckpoint = replicatedCheckpoint;
         this.queries = queries;
         this.client = client;
         this.nowMicros = nowMicros;
@@ -52,15 +73,22 @@ public final class WarmCopies {
         this.machines = MachinesInService.of(queries.state(), client.id());
     }
 
-    static Stream<WarmCopies> all(StateQueries queries, long nowMicros) {
+    static Stream<WarmCopies> all(
+            StateQueries queries, long nowMicros, Function<JobRecord, Optional<PieceHeader>> replicatedCheckpoint) {
         return queries.clients().stream()
                 .filter(client -> client.view().warm() && !client.view().retired())
-                .map(client -> new WarmCopies(queries, client, nowMicros));
+                .map(client -> new WarmCopies(queries, client, nowMicros, replicatedCheckpoint));
     }
 
-    /** The copies of all clients that the queries list. */
+    /** The copies of all clients that the queries list, as far as the cluster state knows them. */
     public static List<WarmCopyView> views(StateQueries queries, long nowMicros) {
-        return all(queries, nowMicros)
+        return views(queries, nowMicros, _ -> Optional.empty());
+    }
+
+    /** The same, compared with the checkpoints of running jobs. */
+    public static List<WarmCopyView> views(
+            StateQueries queries, long nowMicros, Function<JobRecord, Optional<PieceHeader>> replicatedCheckpoint) {
+        return all(queries, nowMicros, replicatedCheckpoint)
                 .flatMap(copies -> copies.sources().stream().map(copies::view))
                 .toList();
     }
@@ -84,9 +112,28 @@ public final class WarmCopies {
 
     /** The newest backup that may be applied: clean, protected, confirmed, and with the whole source. */
     Optional<RecoveryPoint> wanted(String source) {
+        return checkpoint(source).or(() -> wantedBackup(source));
+    }
+
+    /** The newest checkpoint that may be applied, of a continuous client's running job. */
+    private Optional<RecoveryPoint> checkpoint(String source) {
+        return jobs.stream()
+                .filter(job -> client.view().continuous()
+                        && job.state() == JobState.OPEN
+                        && ClusterHistory.follows(job, source))
+                .filter(job -> JobMachine.siteOf(job, client.view()) == Site.LOCAL
+                        && SourceRestores.isClean(queries.state(), client))
+                .flatMap(job -> replicatedCheckpoint.apply(job).stream())
+                .filter(piece -> machines.unconfirmedSources(piece.record()).isEmpty())
+                .findFirst()
+                .map(piece -> new RecoveryPoint(source, piece.record(), Optional.empty(), Optional.of(piece.id())));
+    }
+
+    private Optional<RecoveryPoint> wantedBackup(String source) {
         // A base backup that shipped WAL passes through is awaited as part of that. Applied alone, it would rebuild the
         // copy.
-        boolean followsWal = isShipping(source) && SourceRestores.isClean(queries.state(), client);
+        boolean followsWal =
+                WalSource.isBase(source) && isShipping(source) && SourceRestores.isClean(queries.state(), client);
         Predicate<JobRecord> follows = followsWal ? precedesShipping(source).or(JobRecord::isContinuous) : _ -> false;
         return choose(source, follows.and(JobRecord::isProtected), Unclean.SKIP)
                 .or(() -> choose(source, JobRecord::isProtected, Unclean.SKIP))
@@ -98,7 +145,7 @@ public final class WarmCopies {
         long resumed = Long.MAX_VALUE;
         long stopped = 0;
         for (JobRecord job : jobs) {
-            if (ClusterHistory.shipsWalOf(job, source)
+            if (ClusterHistory.follows(job, source)
                     && (job.state() == JobState.OPEN || job.state().isComplete())) {
                 if (job.isProtected()) {
                     stopped = job.endedMicros();
@@ -114,7 +161,7 @@ public final class WarmCopies {
 
     private boolean isShipping(String source) {
         return jobs.stream()
-                .filter(job -> ClusterHistory.shipsWalOf(job, source))
+                .filter(job -> ClusterHistory.follows(job, source))
                 .limit(1)
                 .anyMatch(job -> job.state() == JobState.OPEN
                         || (job.state().isComplete() && nowMicros - job.endedMicros() < Micros.of(MAX_WAL_PAUSE)));
@@ -174,6 +221,23 @@ public final class WarmCopies {
                                 && since <= restore.ended().micros());
     }
 
+    /** When the last update of a source began; 0 if there was none. */
+    long lastUpdateMicros(String source) {
+        return updates(source).stream()
+                .mapToLong(JobRecord::openedMicros)
+                .findFirst()
+                .orElse(0);
+    }
+
+    /** When the last update of any source began; 0 if there was none. */
+    long lastUpdateMicros() {
+        return jobs.stream()
+                .filter(job -> job.level().equals(Flag.WARM.word()))
+                .mapToLong(JobRecord::openedMicros)
+                .findFirst()
+                .orElse(0);
+    }
+
     boolean isUpdating() {
         return jobs.stream()
                 .anyMatch(job -> job.state() == JobState.OPEN && job.level().equals(Flag.WARM.word()));
@@ -190,36 +254,69 @@ public final class WarmCopies {
 
     private boolean isDue(RecoveryPoint point, List<JobRecord> updates) {
         JobRecord last = updates.getFirst();
-        if (last.state() == JobState.OPEN || !applies(last, point)) {
-            return last.state() != JobState.OPEN;
+        if (last.state() == JobState.OPEN) {
+            return false;
+        }
+        boolean isCheckpoint = point.checkpoint().isPresent();
+        if (last.state().isComplete()) {
+            return !holds(last, point)
+                    && (!isCheckpoint || nowMicros - last.openedMicros() >= Micros.of(FOLLOW_INTERVAL));
+        }
+        // Each checkpoint is new, and would repeat a failed update every few seconds.
+        if (!isCheckpoint && !applies(last, point)) {
+            return true;
         }
         long failures =
                 updates.stream().takeWhile(job -> !job.state().isComplete()).count();
         long delay = Micros.of(FIRST_RETRY_DELAY) << Math.clamp(failures - 1, 0, MAX_RETRY_DOUBLINGS);
-        return failures > 0 && last.reason() != EndReason.TARGET_IN_USE && nowMicros >= last.endedMicros() + delay;
+        return last.reason() != EndReason.TARGET_IN_USE && nowMicros >= last.endedMicros() + delay;
     }
 
     private static boolean applies(JobRecord update, RecoveryPoint point) {
-        return update.piece().equals(Optional.of(point.backup().piece()));
+        return update.piece().equals(Optional.of(point.backup().piece()))
+                && RestoreSpec.of(update.job()).until().equals(point.until());
+    }
+
+    /** The time of the data that an update has taken from a continuous backup. */
+    private static Optional<Long> asOf(JobRecord update) {
+        return update.input().param(RestoreSpec.AS_OF_PARAM).map(second -> Long.parseLong(second) * 1_000_000);
+    }
+
+    /** Whether an update has brought that data, or later data from a checkpoint that is clean still. */
+    private boolean holds(JobRecord update, RecoveryPoint point) {
+        long changed = Continuous.isOf(point.backup()) && point.until().isEmpty()
+                ? Micros.of(Continuous.lastChange(point.backup().optional()))
+                : point.micros();
+        return applies(update, point)
+                || asOf(update)
+                        .filter(held -> client.view().continuous()
+                                && held >= changed
+                                && BackupMarks.of(queries.state(), client.id()).isCleanAt(held))
+                        .isPresent();
     }
 
     WarmCopyView view(String source) {
         Optional<JobRecord> last = updates(source).stream().findFirst();
-        Optional<RecoveryPoint> newest = choose(source, _ -> true, Unclean.TAKE);
+        Optional<RecoveryPoint> followed = checkpoint(source);
+        Optional<RecoveryPoint> newest = followed.or(() -> choose(source, _ -> true, Unclean.TAKE));
         Optional<JobRecord> applied = last.filter(job -> job.state().isComplete() && !isInService(source));
-        Optional<Long> holds = applied.flatMap(job -> job.piece())
-                .flatMap(piece -> jobs.stream()
-                        .flatMap(job -> job.row().stream())
-                        .filter(row -> row.piece().equals(piece))
-                        .findFirst())
-                .map(RecoveryPoint::microsOf);
+        boolean isCurrent = applied.isPresent()
+                && newest.isPresent()
+                && (followed.isPresent() ? holds(applied.get(), newest.get()) : applies(applied.get(), newest.get()));
+        Optional<Long> holds = followed.filter(_ -> isCurrent)
+                .map(RecoveryPoint::micros)
+                .or(() -> applied.flatMap(WarmCopies::asOf))
+                .or(() -> applied.flatMap(job -> job.piece())
+                        .flatMap(piece -> jobs.stream()
+                                .flatMap(job -> job.row().stream())
+                                .filter(row -> row.piece().equals(piece))
+                                .findFirst())
+                        .map(RecoveryPoint::microsOf));
         State state;
         if (isInService(source)) {
             state = State.IN_SERVICE;
         } else if (last.isEmpty() || applied.isPresent()) {
-            state = applied.isPresent() && newest.isPresent() && applies(applied.get(), newest.get())
-                    ? State.CURRENT
-                    : State.BEHIND;
+            state = isCurrent ? State.CURRENT : State.BEHIND;
         } else if (last.get().state() == JobState.OPEN) {
             state = State.UPDATING;
         } else {
@@ -231,7 +328,7 @@ public final class WarmCopies {
                 source,
                 state,
                 holds.map(Moment::of).orElse(null),
-                // Shipped WAL is listed only each hour, but goes on to the present.
+                // A continuous job is listed only each hour, but goes on to the present.
                 holds.flatMap(held -> newest.map(point -> isShipping(source) ? nowMicros : point.micros())
                                 .map(micros -> Math.max(0, micros - held) / 1_000_000))
                         .orElse(null),
@@ -255,7 +352,9 @@ public final class WarmCopies {
             return "";
         }
         return facts.isClean() && !newest.get().isIncomplete()
-                ? isShipping(source) ? "it follows the shipped WAL each hour" : "the newest backup is not protected yet"
+                ? isShipping(source) && !client.view().continuous()
+                        ? "it follows the shipped WAL each hour"
+                        : "the newest backup is not protected yet"
                 : "the newest backup is " + facts.labelWords();
     }
 }

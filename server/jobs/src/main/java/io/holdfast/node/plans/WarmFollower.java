@@ -44,8 +44,11 @@ public final class WarmFollower {
                 || state.pendingSwitchover().isPresent()) {
             return;
         }
-        List<WarmCopies> all = WarmCopies.all(queries, context.nowMicros())
-                .sorted(Comparator.comparing(copies -> !copies.client().view().critical()))
+        List<WarmCopies> all = WarmCopies.all(queries, context.nowMicros(), context.replicatedCheckpoint())
+                // Continuous sources are due again and again, so those that have waited longest come first.
+                .sorted(Comparator.comparing(
+                                (WarmCopies copies) -> !copies.client().view().critical())
+                        .thenComparingLong(WarmCopies::lastUpdateMicros))
                 .toList();
         Set<UUID> busy = all.isEmpty()
                 ? Set.of()
@@ -56,7 +59,7 @@ public final class WarmFollower {
             }
             Optional<RecoveryPoint> due = copies.sources().stream()
                     .flatMap(source -> copies.due(source).stream())
-                    .findFirst();
+                    .min(Comparator.comparingLong(point -> copies.lastUpdateMicros(point.source())));
             try {
                 if (due.isPresent()) {
                     var _ = open(
@@ -82,7 +85,7 @@ public final class WarmFollower {
     public synchronized List<UUID> update(PlanApi.WarmRequest request) {
         StateQueries queries = context.stateStore().queries();
         Client client = queries.client(request.client());
-        WarmCopies copies = new WarmCopies(queries, client, context.nowMicros());
+        WarmCopies copies = new WarmCopies(queries, client, context.nowMicros(), context.replicatedCheckpoint());
         if (!client.view().warm()) {
             throw ApiException.refused(
                     "Client " + client.name() + " has no warm stand-in",

@@ -21,10 +21,10 @@ public final class BackupFactsReader {
         // Do not trust these fields: a rebuilt row has whatever an agent wrote into the header.
         fields.remove(BackupMark.FIELD);
         fields.remove(BackupFacts.UNCONFIRMED);
-        BackupMarks.of(state, row.client())
-                .markOf(row)
-                .filter(_ -> !UndoCopy.is(row))
-                .ifPresent(mark -> fields.put(BackupMark.FIELD, mark.word()));
+        fields.remove(BackupFacts.UNCLEAN);
+        BackupMarks marks = BackupMarks.of(state, row.client());
+        marks.uncleanStates(row).ifPresent(range -> fields.put(BackupFacts.UNCLEAN, range.text()));
+        marks.markOf(row).filter(_ -> !UndoCopy.is(row)).ifPresent(mark -> fields.put(BackupMark.FIELD, mark.word()));
         List<String> unconfirmed = MachinesInService.of(state, row.client()).unconfirmedSources(row);
         if (!unconfirmed.isEmpty()) {
             fields.put(BackupFacts.UNCONFIRMED, String.join("\n", unconfirmed));
@@ -36,7 +36,7 @@ public final class BackupFactsReader {
     public static boolean hasWarning(ClusterState state, JobRecord job) {
         return isUnconfirmed(state, job)
                 || job.row()
-                        .filter(row -> !BackupMarks.of(state, row.client()).isCleanAt(row.backupTimeMicros()))
+                        .filter(row -> !BackupMarks.of(state, row.client()).isCleanAt(BackupMarks.timeOf(row)))
                         .isPresent();
     }
 

@@ -5,14 +5,22 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Continuous;
+import io.holdfast.standard.Coverage;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Resource;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongPredicate;
 import java.util.stream.Collectors;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
@@ -85,10 +93,48 @@ public record BackupMarks(UUID client, List<BackupMarks.MarkedBackup> entries, l
 
     /** Returns a backup's effective mark. Suspect and bad are inherited from earlier backups; good is not. */
     public Optional<BackupMark> markOf(CatalogRecord backup) {
-        return inEffectAt(backup.backupTimeMicros())
+        return inEffectAt(timeOf(backup))
                 .filter(entry ->
                         entry.mark() != BackupMark.GOOD || entry.piece().equals(backup.piece()))
                 .map(MarkedBackup::mark);
+    }
+
+    /** The time by which a backup is judged: that of its last state, or else its start. */
+    public static long timeOf(CatalogRecord backup) {
+        long began = backup.backupTimeMicros();
+        return Continuous.hasStates(backup)
+                ? Math.clamp(
+                        Micros.of(Continuous.coveredUntil(backup.optional())),
+                        began,
+                        began + TimeUnit.SECONDS.toMicros(Coverage.MAX_SECONDS))
+                : began;
+    }
+
+    /** The range from the first suspect or bad state of a continuous backup to the last. */
+    public Optional<Coverage> uncleanStates(CatalogRecord backup) {
+        Coverage all = Coverage.of(backup.optional())
+                .filter(_ -> Continuous.hasStates(backup))
+                .orElse(null);
+        if (all == null || entries.isEmpty()) {
+            return Optional.empty();
+        }
+        // A client whose clock is behind has states from before their job.
+        LongPredicate isUnclean = second -> !isCleanAt(Math.max(backup.backupTimeMicros(), second * 1_000_000));
+        long first = all.from().getEpochSecond();
+        long last = all.until().getEpochSecond();
+        // Only the seconds around a mark can begin or end the range.
+        LongSummaryStatistics unclean = LongStream.concat(
+                        LongStream.of(first, last),
+                        entries.stream()
+                                .mapToLong(entry -> Math.ceilDiv(entry.timeMicros(), 1_000_000))
+                                .flatMap(second -> LongStream.of(second - 1, second)))
+                .filter(second -> second >= first && second <= last)
+                .filter(isUnclean)
+                .summaryStatistics();
+        return unclean.getCount() == 0
+                ? Optional.empty()
+                : Optional.of(
+                        new Coverage(Instant.ofEpochSecond(unclean.getMin()), Instant.ofEpochSecond(unclean.getMax())));
     }
 
     /** Whether a backup of this time is neither suspect nor bad. */

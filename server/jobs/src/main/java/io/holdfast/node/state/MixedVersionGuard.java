@@ -2,6 +2,7 @@ package io.holdfast.node.state;
 
 import io.holdfast.node.api.ApiException;
 import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.PlanResource;
 import io.holdfast.standard.Release;
 import io.holdfast.standard.Resource;
@@ -43,6 +44,11 @@ public final class MixedVersionGuard {
         }
         if (command instanceof StateCommand.PutResource put && put.resource().type() == Resource.Type.HOOK) {
             requireRelease(V0_5, "hook " + put.resource().name());
+        }
+        if (command instanceof StateCommand.PutResource put
+                && put.resource().type() == Resource.Type.CLIENT
+                && put.resource().info().containsKey(ClientResource.CONTINUOUS_KEY)) {
+            requireRelease(V0_5, "continuous protection");
         }
         if (command instanceof StateCommand.PutResource put && hasNewPlanFeatures(put)) {
             requireRelease(

@@ -206,14 +206,24 @@ class LateBackupTest {
         local.set(TestCluster.NIGHTLY, Map.of("zone", "Europe/Berlin"));
         returnLate();
         var home = new PlanApi.PlanStart(
-                UUID.randomUUID(), "critical", false, "local", false, null, false, false, null, false);
+                UUID.randomUUID(), "critical", false, "local", false, null, false, false, null, false, false);
         assertThatThrownBy(() -> RunPlanner.plan(dr.lookup(), home, "ada", Moment.of(dr.now())))
                 .hasMessageContaining("is not signed");
     }
 
     private void start(String source, Site machine, boolean test, boolean isWalUnlisted) {
         var request = new PlanApi.PlanStart(
-                UUID.randomUUID(), "shop", test, test ? null : machine.word(), false, null, false, false, null, false);
+                UUID.randomUUID(),
+                "shop",
+                test,
+                test ? null : machine.word(),
+                false,
+                null,
+                false,
+                false,
+                null,
+                false,
+                false);
         var restore = new PlanRun.Task(
                 0,
                 PlanRun.Kind.RESTORE,
@@ -237,6 +247,7 @@ class LateBackupTest {
                         null,
                         List.of(),
                         List.of(restore),
+                        null,
                         null),
                 _ -> isWalUnlisted);
     }

@@ -53,7 +53,7 @@ class MoveAndTestRulesTest {
         cluster.apply(
                 new StateCommand.ReplStateChange(new ReplicationStatus(ReplicationStatus.Mode.SYNC, cluster.now(), 1)));
         var request = new PlanApi.PlanStart(
-                new UUID(7, 7), "shop", test, test ? null : "dr", false, null, false, false, null, false);
+                new UUID(7, 7), "shop", test, test ? null : "dr", false, null, false, false, null, false, false);
         return RunPlanner.plan(cluster.lookup(), request, "ada", NOW);
     }
 
@@ -134,8 +134,8 @@ class MoveAndTestRulesTest {
                         cluster.state().resource(PLAN).orElseThrow().resource(), StateCommand.ANY_VERSION)))
                 .hasMessageContaining("'prepare' or 'options'");
 
-        var recovery =
-                new PlanApi.PlanStart(new UUID(7, 8), "critical", false, null, false, null, false, false, null, false);
+        var recovery = new PlanApi.PlanStart(
+                new UUID(7, 8), "critical", false, null, false, null, false, false, null, false, false);
         store.accept(RunPlanner.plan(cluster.failover(new Epoch(2, Site.DR)).lookup(), recovery, "ada", NOW));
     }
 

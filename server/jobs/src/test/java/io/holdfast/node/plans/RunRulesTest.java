@@ -22,10 +22,10 @@ class RunRulesTest {
     private static final Moment NOW = Moment.of(1);
 
     private static PlanRun newRun(boolean test, List<Task> tasks) {
-        var request =
-                new PlanApi.PlanStart(UUID.randomUUID(), "shop", test, null, false, null, false, false, null, false);
+        var request = new PlanApi.PlanStart(
+                UUID.randomUUID(), "shop", test, null, false, null, false, false, null, false, false);
         List<PlanRun.Stage> stages = Collections.nCopies(3, new PlanRun.Stage("step", null));
-        return new PlanRun(request, "ada", "dr", "1.local", State.RUNNING, NOW, null, stages, tasks, null);
+        return new PlanRun(request, "ada", "dr", "1.local", State.RUNNING, NOW, null, stages, tasks, null, null);
     }
 
     private static Task task(int stage, Kind kind, String client) {

@@ -30,6 +30,7 @@ public final class TestRuns {
                 mode == RunMode.REWIND,
                 false,
                 null,
+                false,
                 false);
         cluster.pass(Duration.ofMinutes(1));
         return new PlanRun(
@@ -42,6 +43,7 @@ public final class TestRuns {
                 state.hasEnded() ? Moment.of(cluster.now()) : null,
                 Collections.nCopies(3, new PlanRun.Stage("step", null)),
                 tasks,
+                null,
                 null);
     }
 }

@@ -39,7 +39,7 @@ class TestScheduleTest {
     private void test(PlanRun.State end) {
         Moment now = Moment.of(cluster.now());
         var request = new PlanApi.PlanStart(
-                new UUID(7, cluster.now()), "shop", true, null, false, null, false, false, null, false);
+                new UUID(7, cluster.now()), "shop", true, null, false, null, false, false, null, false, false);
         PlanRun run = RunPlanner.plan(cluster.lookup(), request, "ada", now);
         cluster.apply(new RunStore.Stored(run, StateCommand.ANY_VERSION).update(run.with(end, now, run.tasks())));
     }

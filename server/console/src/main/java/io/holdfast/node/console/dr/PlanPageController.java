@@ -91,6 +91,7 @@ class PlanPageController {
                         false,
                         !request.field("trusted").isEmpty(),
                         DrFormSupport.AUDIT_REASON,
+                        false,
                         false));
     }
 

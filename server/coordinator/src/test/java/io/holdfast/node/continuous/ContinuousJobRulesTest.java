@@ -1,4 +1,4 @@
-package io.holdfast.node.wal;
+package io.holdfast.node.continuous;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -22,14 +22,14 @@ import java.util.Random;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-class WalJobRulesTest {
-    private static final String SOURCE = "pgwal://main";
+class ContinuousJobRulesTest {
+    private static final String SOURCE = "pgbase://main";
 
     private TestCluster cluster = TestCluster.create();
     private final Random random = new Random(1);
 
-    private WalJobRules rules() {
-        return WalJobRules.of(cluster.state(), TestCluster.CRIT, SOURCE);
+    private ContinuousJobRules rules() {
+        return ContinuousJobRules.of(cluster.state(), TestCluster.CRIT, SOURCE);
     }
 
     private boolean isDue() {
@@ -41,12 +41,12 @@ class WalJobRulesTest {
     }
 
     private JobRecord open() {
-        return open(SOURCE, Continuous.LEVEL);
+        return open(WalSource.of(SOURCE), Continuous.LEVEL);
     }
 
     private JobRecord openBase() {
         cluster.pass(Duration.ofMillis(1));
-        return open(WalSource.baseOf(SOURCE), "full");
+        return open(SOURCE, "full");
     }
 
     private JobRecord open(String source, String level) {

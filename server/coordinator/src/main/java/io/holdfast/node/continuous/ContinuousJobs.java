@@ -1,4 +1,4 @@
-package io.holdfast.node.wal;
+package io.holdfast.node.continuous;
 
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.Progress;
@@ -9,30 +9,41 @@ import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.health.HealthChecks.Fact;
+import io.holdfast.node.jobs.AgentReportTruncator;
+import io.holdfast.node.jobs.ClusterHistory;
+import io.holdfast.node.jobs.ContinuousPlanner;
 import io.holdfast.node.jobs.DedupDomainMoveSender;
 import io.holdfast.node.jobs.JobMachine;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.JobProgressTracker;
 import io.holdfast.node.jobs.JobRunner;
 import io.holdfast.node.jobs.OtherMachineProbe;
+import io.holdfast.node.jobs.SuspectBackupMarker;
 import io.holdfast.node.plans.RunStore;
+import io.holdfast.node.state.BackupMarks;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.node.stores.CatalogRowBuilder;
+import io.holdfast.node.stores.Checkpoints;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.DivergenceReport;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
+import io.holdfast.replication.state.JobTotals;
 import io.holdfast.replication.state.ReplicationStatus;
 import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.BackupRules;
+import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Job;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Uuid7;
 import io.holdfast.standard.WalSource;
+import io.holdfast.storage.client.StoredPiece;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -48,23 +59,29 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** On the leader: keeps one job open for each server whose WAL is shipped, starts a base backup where its history breaks, and measures how far each site is behind. */
-public final class WalShipping {
-    private static final Logger LOG = LoggerFactory.getLogger(WalShipping.class);
+/** On the leader: keeps one job open for each source that is protected continuously, starts a base backup where its history breaks, and measures how far each site is behind. */
+public final class ContinuousJobs {
+    private static final Logger LOG = LoggerFactory.getLogger(ContinuousJobs.class);
 
     /** Longer than the pause between two jobs, and than a restart of the database. */
     private static final Duration MAX_LAG = Duration.ofMinutes(2);
 
     /** How long after a return a new leader still searches the returned store. */
     private static final Duration MAX_RETURN_AGE = Duration.ofDays(7);
+
+    /** Each job asks both sites in each round, and the other one is far. */
+    private static final int MAX_TRACKED_AT_ONCE = 16;
 
     private static final List<Site> MACHINES = List.of(Site.LOCAL, Site.DR);
 
@@ -73,19 +90,23 @@ public final class WalShipping {
     private final JobRunner jobRunner;
     private final JobProgressTracker progressTracker;
     private final InstantSource clock;
-    private final WalCheckpointAdopter adopter;
-    private final ArrivedWal arrived;
+    private final CheckpointAdopter adopter;
+    private final ArrivedCheckpoints arrived;
     private final OtherMachineProbe otherMachines;
-    private final Map<UUID, WalProgress> progressByJob = new ConcurrentHashMap<>();
+    private final Map<UUID, CheckpointProgress> progressByJob = new ConcurrentHashMap<>();
 
     /** Interrupted jobs whose last checkpoint, if any, has been adopted. */
     private final Set<UUID> adoptedJobs = ConcurrentHashMap.newKeySet();
 
-    /** Jobs that were ended only to list their WAL, so that the next need not wait. */
+    /** Jobs that were ended only to list their data, so that the next need not wait. */
     private final Set<UUID> rolledOver = ConcurrentHashMap.newKeySet();
 
-    /** The dedup domain that each job stores in. */
-    private final Map<UUID, UUID> domainsByJob = new ConcurrentHashMap<>();
+    /** What each job was ordered to leave out, as of when this leader first saw it. */
+    private final Map<UUID, Scope> scopesByJob = new ConcurrentHashMap<>();
+
+    private record Scope(BackupRules rules, List<String> excludes, boolean sharesMoments) {}
+
+    private final Map<UUID, BiPredicate<CatalogRecord, JobTotals>> ransomwareTests = new ConcurrentHashMap<>();
 
     /** The checkpoints that were found at returned sites, and have yet to arrive here. */
     private final Map<Return, List<PieceHeader>> awaitedCheckpoints = new ConcurrentHashMap<>();
@@ -95,7 +116,7 @@ public final class WalShipping {
     private final BooleanSupplier isLeader;
     private volatile Instant leaderSince = Instant.MAX;
 
-    public WalShipping(
+    public ContinuousJobs(
             RaftClusterStateStore stateStore,
             NodeRpcClients rpcClients,
             JobRunner jobRunner,
@@ -110,17 +131,17 @@ public final class WalShipping {
         this.progressTracker = progressTracker;
         this.clock = clock;
         this.otherMachines = new OtherMachineProbe(rpcClients);
-        this.adopter = new WalCheckpointAdopter(stateStore, rpcClients);
-        this.arrived = new ArrivedWal(stateStore::queries, adopter, site);
+        this.adopter = new CheckpointAdopter(stateStore, rpcClients);
+        this.arrived = new ArrivedCheckpoints(stateStore::queries, adopter, site);
     }
 
-    public ArrivedWal arrived() {
+    public ArrivedCheckpoints arrived() {
         return arrived;
     }
 
-    /** Ends a job, so that its WAL becomes a backup, and lets the next begin at once. Returns false if the job goes on. */
+    /** Ends a job, so that its last checkpoint becomes a backup, and lets the next begin at once. Returns false if the job goes on. */
     public boolean rollOver(JobRecord job) {
-        if (!WalJobRules.of(stateStore.state(), job.client(), WalJobRules.sourceOf(job))
+        if (!ContinuousJobRules.of(stateStore.state(), job.client(), ClusterHistory.sourceOf(job))
                 .mayRollOver(clock.instant())) {
             return false;
         }
@@ -134,10 +155,14 @@ public final class WalShipping {
         }
     }
 
-    /**
-     * Returns the periodic task for one leadership term.
+    /** The newest clean checkpoint of an open job that the other site has. Only the leader knows any. */
+    public Optional<PieceHeader> replicatedCheckpoint(JobRecord job) {
+        return Optional.ofNullable(progressByJob.get(job.id())).flatMap(CheckpointProgress::lastReplicatedIfClean);
+    }
+
+    /** Returns the periodic task for one leadership term.
      *
-     * @param keepAwake stops the node from idling while WAL is shipped
+     * @param keepAwake stops the node from idling while a source is followed
      */
     public Runnable newLeaderTask(Runnable keepAwake, Consumer<Requests.Backup> startBackup) {
         leaderSince = clock.instant();
@@ -150,20 +175,19 @@ public final class WalShipping {
     private void round(Runnable keepAwake, Consumer<Requests.Backup> startBackup) {
         StateQueries queries = stateStore.queries();
         ClusterState state = queries.state();
-        Set<UUID> newest = new HashSet<>();
-        for (JobRecord job : state.openJobs()) {
-            if (job.isContinuous()) {
-                newest.add(job.id());
-                attempt(job.client(), () -> trackJob(queries, job));
-            }
-        }
+        Set<UUID> newest = state.openJobs().stream()
+                .filter(JobRecord::isContinuous)
+                .gather(Gatherers.mapConcurrent(MAX_TRACKED_AT_ONCE, job -> {
+                    attempt(job.client(), () -> trackJob(queries, job));
+                    return job.id();
+                }))
+                .collect(Collectors.toCollection(HashSet::new));
         for (Client client : queries.clients()) {
-            for (String source :
-                    client.view().shippingServers().stream().map(WalSource::of).toList()) {
+            for (String source : ContinuousPlanner.sourcesOf(state, client)) {
                 keepAwake.run();
-                WalJobRules all = WalJobRules.of(state, client.id(), source);
+                ContinuousJobRules all = ContinuousJobRules.of(state, client.id(), source);
                 for (Site machine : MACHINES) {
-                    WalJobRules rules = all.forMachine(machine, client.view());
+                    ContinuousJobRules rules = all.forMachine(machine, client.view());
                     rules.jobs().stream().limit(1).forEach(job -> newest.add(job.id()));
                     attempt(client.id(), () -> resume(queries, client, machine, rules, startBackup));
                 }
@@ -171,7 +195,8 @@ public final class WalShipping {
             }
         }
         progressByJob.keySet().retainAll(newest);
-        domainsByJob.keySet().retainAll(newest);
+        scopesByJob.keySet().retainAll(newest);
+        ransomwareTests.keySet().retainAll(newest);
         adoptedJobs.retainAll(newest);
         rolledOver.retainAll(newest);
     }
@@ -184,40 +209,51 @@ public final class WalShipping {
         try {
             step.run();
         } catch (IOException | ApiException e) {
-            LOG.debug("WAL shipping for client {} is delayed: {}", client, e.getMessage());
+            LOG.debug("Continuous protection of client {} is delayed: {}", client, e.getMessage());
         }
     }
 
     private void trackJob(StateQueries queries, JobRecord job) throws IOException {
-        boolean wanted = queries.client(job.client())
-                        .filter(c -> c.view().shippingServers().stream()
-                                .map(WalSource::of)
-                                .toList()
-                                .contains(WalJobRules.sourceOf(job)))
+        Optional<Client> client = queries.client(job.client());
+        String source = ClusterHistory.sourceOf(job);
+        boolean wanted = client.filter(c ->
+                                ContinuousPlanner.sourcesOf(queries.state(), c).contains(source))
                         .isPresent()
                 && !hasServiceChanged(queries.state(), job);
         if (!wanted
                 || hasOldKeys(queries, job)
                 || queries.state().pendingSwitchover().isPresent()) {
-            jobRunner.cancel(job); // the job stores the remaining WAL and completes
+            jobRunner.cancel(job); // the job stores the rest, and completes
+        } else if (hasOldScope(queries, client.get(), job)
+                || ContinuousPlanner.isBeingRestored(
+                        queries.state(),
+                        client.get(),
+                        JobMachine.siteOf(job, client.get().view()),
+                        source)) {
+            end(job);
         }
         Progress reported = progressTracker.viewFromMemory(job.id()).progress();
         if (reported.getCheckpoint().size() != ChunkId.BYTES || reported.getCoveredSecond() <= 0) {
             return;
         }
-        WalProgress known = progressByJob.computeIfAbsent(job.id(), _ -> new WalProgress());
+        CheckpointProgress known = progressByJob.computeIfAbsent(job.id(), _ -> new CheckpointProgress());
+        ChunkId checkpoint = WireCodec.chunkId(reported.getCheckpoint());
+        if (!known.hasNewest(checkpoint)) {
+            // The agent is not trusted to name a piece of its own.
+            Optional<PieceHeader> header = rpcClients
+                    .findPiece(queries.toPhysical(job.output()).endpoint(), checkpoint)
+                    .map(StoredPiece::header)
+                    .filter(piece -> piece.job().equals(job.id()) && Checkpoints.isCheckpoint(piece));
+            if (header.isEmpty()) {
+                return;
+            }
+            known.recordHeader(
+                    checkpoint, header.get(), judge(queries, job, header.get().record(), reported));
+        }
         known.recordCheckpoint(
-                WireCodec.chunkId(reported.getCheckpoint()),
-                Instant.ofEpochSecond(Math.min(reported.getCoveredSecond(), 1L << 36)),
-                clock.instant());
+                checkpoint, Instant.ofEpochSecond(Math.min(reported.getCoveredSecond(), 1L << 36)), clock.instant());
         List<ChunkId> pending = known.pending();
         Endpoint storage = job.output().endpoint();
-        if (!domainsByJob.containsKey(job.id())) {
-            rpcClients
-                    .findPiece(queries.toPhysical(job.output()).endpoint(), WireCodec.chunkId(reported.getCheckpoint()))
-                    .ifPresent(
-                            piece -> domainsByJob.put(job.id(), piece.header().domain()));
-        }
         Optional<Endpoint> other = queries.addressAt(
                         storage, queries.activeSite().peer())
                 .filter(there -> !queries.currentAddress(storage).equals(Optional.of(there)));
@@ -235,9 +271,42 @@ public final class WalShipping {
         }
     }
 
-    /** Whether another machine has entered service. The job then ends, because its WAL is confirmed only as a whole. */
+    /** Ends a job, whose successor is to begin as soon as it may. */
+    private void end(JobRecord job) throws IOException {
+        if (!rolledOver.contains(job.id()) && !rollOver(job)) {
+            jobRunner.cancel(job);
+        }
+    }
+
+    private boolean hasOldScope(StateQueries queries, Client client, JobRecord job) {
+        Scope now = new Scope(
+                client.view().rules(), queries.excludes(client), client.view().continuous());
+        return !scopesByJob.computeIfAbsent(job.id(), _ -> now).equals(now);
+    }
+
+    /** Returns whether a checkpoint is clean. The first that is not ends its job, since only a backup can be marked. */
+    private boolean judge(StateQueries queries, JobRecord job, CatalogRecord checkpoint, Progress reported)
+            throws IOException {
+        JobTotals totals = new JobTotals(
+                CatalogRowBuilder.fileCount(checkpoint),
+                0,
+                AgentReportTruncator.clampCount(checkpoint.sizeBytes()),
+                0,
+                AgentReportTruncator.clampCount(reported.getBytesNew()),
+                AgentReportTruncator.clampCount(reported.getBytesStored()),
+                0);
+        boolean isSuspect = ransomwareTests
+                .computeIfAbsent(job.id(), _ -> new SuspectBackupMarker(stateStore, rpcClients).newTest(checkpoint))
+                .test(checkpoint, totals);
+        if (isSuspect && BackupMarks.of(queries.state(), job.client()).isCleanAt(Long.MAX_VALUE)) {
+            end(job);
+        }
+        return !isSuspect;
+    }
+
+    /** Whether another machine has entered service. The job then ends, because its backup is confirmed only as a whole. */
     private boolean hasServiceChanged(ClusterState state, JobRecord job) {
-        String source = WalJobRules.sourceOf(job);
+        String source = ClusterHistory.sourceOf(job);
         MachinesInService machines = MachinesInService.of(state, job.client());
         return JobMachine.isOnOtherMachine(job)
                 ? machineInService(state, job.client(), source) == job.epoch().site()
@@ -254,14 +323,19 @@ public final class WalShipping {
         return MachinesInService.addressedMachine(client.view(), queries.activeSite());
     }
 
-    private static boolean allowsAutomaticBase(StateQueries queries, Client client, WalJobRules rules) {
-        return WalJobRules.of(queries.state(), client.id(), WalSource.of(rules.server()))
-                .isActiveMachineBackedUp(client.view(), queries.state().epoch());
+    private static boolean allowsAutomaticBase(StateQueries queries, Client client, ContinuousJobRules rules) {
+        // Any other source is followed only on a machine that is in service.
+        return !WalSource.isBase(rules.source())
+                || ContinuousJobRules.of(queries.state(), client.id(), rules.source())
+                        .isActiveMachineBackedUp(client.view(), queries.state().epoch());
     }
 
     /** Whether the job's client has got new keys since the job began. A rotation replaces the key before it moves the client. */
     private boolean hasOldKeys(StateQueries queries, JobRecord job) {
-        UUID domain = domainsByJob.get(job.id());
+        UUID domain = Optional.ofNullable(progressByJob.get(job.id()))
+                .flatMap(CheckpointProgress::newest)
+                .map(PieceHeader::domain)
+                .orElse(null);
         return domain != null
                 && queries.client(job.client())
                         .filter(client -> !queries.domainKey(client).domain().equals(domain))
@@ -272,7 +346,7 @@ public final class WalShipping {
     }
 
     /** Whether the newest job cannot be continued without a new base backup. A new leader learns this only from the next job. */
-    private boolean needsBase(StateQueries queries, WalJobRules rules) {
+    private boolean needsBase(StateQueries queries, ContinuousJobRules rules) {
         return rules.jobs().stream()
                 .filter(job -> job.state() != JobState.OPEN)
                 .limit(1)
@@ -285,7 +359,7 @@ public final class WalShipping {
                 });
     }
 
-    private Optional<JobRecord> jobToAdopt(WalJobRules rules) {
+    private Optional<JobRecord> jobToAdopt(ContinuousJobRules rules) {
         return rules.interruptedJob().filter(job -> !adoptedJobs.contains(job.id()));
     }
 
@@ -319,19 +393,22 @@ public final class WalShipping {
     }
 
     private Job plan(StateQueries queries, Client client, String source) {
-        UUID id = Uuid7.of(clock.millis(), new SecureRandom());
-        return JobPlanner.backup(queries, client, source, id, JobPlanner.pieceIdFor(id));
+        return ContinuousPlanner.job(queries, client, source, Uuid7.of(clock.millis(), new SecureRandom()));
     }
 
     private void resume(
-            StateQueries queries, Client client, Site machine, WalJobRules rules, Consumer<Requests.Backup> startBackup)
+            StateQueries queries,
+            Client client,
+            Site machine,
+            ContinuousJobRules ofMachine,
+            Consumer<Requests.Backup> startBackup)
             throws IOException {
-        String source = WalSource.of(rules.server());
+        String source = ofMachine.source();
         ClusterState state = queries.state();
         if (state.pendingSwitchover().isPresent()) {
             return;
         }
-        Optional<JobRecord> cut = jobToAdopt(rules);
+        Optional<JobRecord> cut = jobToAdopt(ofMachine);
         if (cut.isPresent()) {
             // Skip the store search if this leader saw the whole job and it reported no checkpoint.
             if (cut.get().openedMicros() / 1000 <= leaderSince.toEpochMilli()
@@ -341,23 +418,29 @@ public final class WalShipping {
             adoptedJobs.add(cut.get().id());
             return;
         }
-        if (queries.noBackupReason(client, state.epoch().site()).isPresent()
-                || RunStore.keepsDown(state, client.id(), machine, rules.server())) {
+        if (ofMachine.openJob().isPresent()
+                || queries.noBackupReason(client, state.epoch().site()).isPresent()
+                || RunStore.keepsDown(state, client.id(), machine, source)
+                || reasonToWait(state, client, machine, source).isPresent()) {
             return;
         }
+        long historyStart = ContinuousPlanner.historyStartMicros(state, client.id(), source);
+        ContinuousJobRules rules = ofMachine.since(historyStart);
         boolean isOther = machine != addressedMachine(queries, client);
         if (isOther
                 && (machineInService(state, client.id(), source) != machine
-                        || rules.openJob().isPresent()
                         || !otherMachines.wasRecentlyReachable(queries, client))) {
             return;
         }
-        boolean needsBase = needsBase(queries, rules);
+        boolean needsBase = needsBase(queries, rules) || (historyStart > 0 && rules.lacksFirstBase());
         if (needsBase && !isOther && allowsAutomaticBase(queries, client, rules) && rules.isBaseDue(clock.instant())) {
             LOG.info("Client {} gets a base backup, since {} cannot be continued", client.name(), source);
-            startBackup.accept(new Requests.Backup(client.name(), WalSource.baseOf(source), "full", null));
+            startBackup.accept(new Requests.Backup(
+                    client.name(), source, Continuous.hasStates(source) ? "incremental" : "full", null));
         } else if (!(needsBase && rules.isBaseRunning())
-                && (rules.isDue(state.epoch(), clock.instant()) || hasRolledOver(rules))) {
+                && (rules.isDue(state.epoch(), clock.instant())
+                        || hasRolledOver(rules)
+                        || rules.wasEndedForRestore(state, clock.instant()))) {
             Job job = plan(queries, client, source);
             JobPlanner.requireRunnable(queries, client, job);
             if (isOther) {
@@ -368,57 +451,75 @@ public final class WalShipping {
         }
     }
 
-    private boolean hasRolledOver(WalJobRules rules) {
+    /** Why a machine's data must not become a source's newest state now. A PostgreSQL server's own history shows that. */
+    private static Optional<String> reasonToWait(ClusterState state, Client client, Site machine, String source) {
+        if (WalSource.isBase(source)) {
+            return Optional.empty();
+        }
+        if (!MachinesInService.of(state, client.id())
+                .unconfirmedSources(List.of(source), machine, Long.MAX_VALUE)
+                .isEmpty()) {
+            return Optional.of(
+                    "its machine at %s is not in service. Restore it there, or confirm it".formatted(machine.word()));
+        }
+        if (RunStore.isChanging(state, client.id())) {
+            return Optional.of("it waits for a plan to end");
+        }
+        return Optional.of("it waits for a restore to end")
+                .filter(_ -> ContinuousPlanner.isBeingRestored(state, client, machine, source));
+    }
+
+    private boolean hasRolledOver(ContinuousJobRules rules) {
         return rules.jobs().stream()
                 .limit(1)
                 .anyMatch(job -> rolledOver.contains(job.id())
-                        && (job.state() == JobState.COMPLETE || job.state() == JobState.CANCELLED));
+                        && (job.state().isComplete() || job.state() == JobState.CANCELLED));
     }
 
-    /** Adds the WAL shipping status to a client's view. */
-    public ClientView withWalStatus(ClientView view) {
+    /** Adds the status of continuous protection to a client's view. */
+    public ClientView withStatus(ClientView view) {
         List<ClientView.Wal> all =
                 stateStore.queries().client(view.id()).map(this::status).orElse(List.of());
         return all.isEmpty() ? view : view.withWal(all);
     }
 
-    /** The shipping status of each of a client's servers. */
+    /** The status of each of a client's continuous sources. */
     public List<ClientView.Wal> status(Client client) {
         StateQueries queries = stateStore.queries();
-        return client.view().shippingServers().stream().map(WalSource::of).toList().stream()
+        return ContinuousPlanner.sourcesOf(queries.state(), client).stream()
                 .map(source -> view(queries, client, source))
                 .toList();
     }
 
     private ClientView.Wal view(StateQueries queries, Client client, String source) {
-        WalJobRules all = WalJobRules.of(queries.state(), client.id(), source);
-        WalJobRules serving = all.inService(queries.state(), client);
-        WalJobRules rules = serving.openJob().isPresent()
+        ContinuousJobRules all = ContinuousJobRules.of(queries.state(), client.id(), source);
+        ContinuousJobRules serving = all.inService(queries.state(), client);
+        ContinuousJobRules rules = serving.openJob().isPresent()
                 ? serving
                 : all.forMachine(addressedMachine(queries, client), client.view());
-        Optional<WalProgress> live = rules.openJob().map(job -> progressByJob.get(job.id()));
+        Optional<CheckpointProgress> live = rules.openJob().map(job -> progressByJob.get(job.id()));
         // Only the leader follows an open job. Elsewhere, the failure of the job before would pass for the present
         // state.
         boolean isUnobserved = !isLeader.getAsBoolean() && rules.openJob().isPresent();
         Optional<Instant> here = rules.openJob().filter(_ -> isUnobserved).flatMap(arrived::of);
-        Double stored = lagSeconds(live, WalProgress::storedUntil, here.or(() -> all.coveredUntil(false)));
+        Double stored = lagSeconds(live, CheckpointProgress::storedUntil, here.or(() -> all.coveredUntil(false)));
         Optional<String> problem = queries.noBackupReason(client, queries.activeSite())
                 .or(() -> live.isEmpty() && !isUnobserved ? blockingReason(queries, client, rules) : Optional.empty())
                 .or(() -> Optional.of("no job has stored any for minutes")
                         .filter(_ -> !isUnobserved && stored != null && stored > MAX_LAG.toSeconds()));
         return new ClientView.Wal(
-                WalSource.baseOf(source),
+                source,
                 stored,
                 lagSeconds(
                         live,
-                        WalProgress::protectedUntil,
+                        CheckpointProgress::protectedUntil,
                         here.filter(_ -> arrived.site() != queries.activeSite()).or(() -> all.coveredUntil(true))),
                 problem.orElse(null),
                 isLeader.getAsBoolean() ? isAdoptionPending(queries.state(), client, all) : null);
     }
 
-    /** Whether a client has stored WAL that is not a backup yet, because its job was interrupted. */
-    private boolean isAdoptionPending(ClusterState state, Client client, WalJobRules rules) {
+    /** Whether a client has a checkpoint that is no backup yet, because its job was interrupted. */
+    private boolean isAdoptionPending(ClusterState state, Client client, ContinuousJobRules rules) {
         return MACHINES.stream()
                         .anyMatch(machine -> jobToAdopt(rules.forMachine(machine, client.view()))
                                 .isPresent())
@@ -427,7 +528,16 @@ public final class WalShipping {
                         .anyMatch(key -> !List.of().equals(awaitedCheckpoints.get(key)));
     }
 
-    private Optional<String> blockingReason(StateQueries queries, Client client, WalJobRules rules) {
+    private Optional<String> blockingReason(StateQueries queries, Client client, ContinuousJobRules rules) {
+        String source = rules.source();
+        if (!WalSource.isBase(source)) {
+            long historyStart = ContinuousPlanner.historyStartMicros(queries.state(), client.id(), source);
+            ContinuousJobRules current = rules.since(historyStart);
+            return reasonToWait(queries.state(), client, addressedMachine(queries, client), source)
+                    .or(() -> Optional.of("it waits for a backup, which starts by itself")
+                            .filter(_ -> historyStart > 0 && current.lacksFirstBase()))
+                    .or(current::blockingReason);
+        }
         boolean hasTakenOver =
                 rules.jobs().isEmpty() && rules.bases().isEmpty() && addressedMachine(queries, client) == Site.DR;
         if (!needsBase(queries, rules) && !hasTakenOver) {
@@ -455,7 +565,9 @@ public final class WalShipping {
     }
 
     private @Nullable Double lagSeconds(
-            Optional<WalProgress> live, Function<WalProgress, Optional<Instant>> until, Optional<Instant> catalogued) {
+            Optional<CheckpointProgress> live,
+            Function<CheckpointProgress, Optional<Instant>> until,
+            Optional<Instant> catalogued) {
         return live.flatMap(until)
                 .or(() -> catalogued)
                 .map(moment ->
@@ -463,7 +575,7 @@ public final class WalShipping {
                 .orElse(null);
     }
 
-    /** The servers whose WAL is not being shipped. Only the leader knows, once its jobs have reported. */
+    /** The sources whose protection has stopped. Only the leader knows, once its jobs have reported. */
     public Stream<Fact> healthFacts() {
         if (!isLeader.getAsBoolean() || clock.instant().minusSeconds(15).isBefore(leaderSince)) {
             return Stream.empty();
@@ -471,8 +583,7 @@ public final class WalShipping {
         StateQueries queries = stateStore.queries();
         List<Fact> facts = new ArrayList<>();
         for (Client client : queries.clients()) {
-            for (String source :
-                    client.view().shippingServers().stream().map(WalSource::of).toList()) {
+            for (String source : ContinuousPlanner.sourcesOf(queries.state(), client)) {
                 ClientView.Wal wal = view(queries, client, source);
                 Double lag = wal.storedSeconds();
                 if (wal.problem() != null && (lag == null || lag > MAX_LAG.toSeconds())) {
@@ -484,6 +595,14 @@ public final class WalShipping {
     }
 
     private static Fact stoppedFact(String client, ClientView.Wal wal) {
+        if (!WalSource.isBase(wal.source())) {
+            return Fact.stated(
+                    "continuous-stopped",
+                    "client " + client,
+                    "The changes of %s on client %s are not being stored: %s"
+                            .formatted(wal.source(), client, wal.problem()),
+                    "holdfast jobs --client " + client);
+        }
         return Fact.stated(
                 "wal-stopped",
                 "client " + client,

@@ -12,11 +12,11 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Turns the last checkpoint of a WAL job into a backup, if a crash, failover, site return or recovery left the job without one.
+ * Turns the last checkpoint of a continuous job into a backup, if a crash, failover, site return or recovery left the job without one.
  * The backup gets a job of its own, so that it cannot conflict with the other site's outcome of the same job.
  */
-public final class WalCheckpoints {
-    private WalCheckpoints() {}
+public final class Checkpoints {
+    private Checkpoints() {}
 
     /** Whether a piece is an intermediate checkpoint rather than its job's final piece. */
     public static boolean isCheckpoint(PieceHeader piece) {
@@ -25,7 +25,7 @@ public final class WalCheckpoints {
                 && !JobPlanner.pieceIdFor(piece.job()).equals(piece.record().piece());
     }
 
-    /** Returns whichever of a job's two pieces has more WAL. */
+    /** Returns whichever of a job's two pieces reaches further. */
     public static PieceHeader later(PieceHeader one, PieceHeader other) {
         return Continuous.BY_EXTENT.compare(one.record(), other.record()) > 0 ? one : other;
     }
@@ -58,6 +58,6 @@ public final class WalCheckpoints {
 
     /** Builds the job record for a checkpoint's {@link #row}; empty if its client is gone. */
     public static Optional<JobRecord> jobOf(ClusterState state, CatalogRow row) {
-        return CatalogRowBuilder.jobOf(state, row, "The WAL that was stored when its job was interrupted.");
+        return CatalogRowBuilder.jobOf(state, row, "What was stored when its job was interrupted.");
     }
 }

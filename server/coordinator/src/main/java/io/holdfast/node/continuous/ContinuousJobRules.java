@@ -1,7 +1,8 @@
-package io.holdfast.node.wal;
+package io.holdfast.node.continuous;
 
+import io.holdfast.node.jobs.ClusterHistory;
+import io.holdfast.node.jobs.ContinuousPlanner;
 import io.holdfast.node.jobs.JobMachine;
-import io.holdfast.node.jobs.NamedSourcePlanner;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.replication.state.ClusterState;
@@ -13,6 +14,7 @@ import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Micros;
+import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.WalSource;
@@ -31,15 +33,15 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * The WAL jobs of one source, and the rules for when the next one starts. All lists are newest first. Pure.
+ * The continuous jobs of one source, and the rules for when the next one starts. All lists are newest first. Pure.
  *
- * @param jobs the WAL jobs, excluding adopted checkpoints
- * @param pieces the WAL jobs that produced a backup, including adopted checkpoints
- * @param bases the server's base backup jobs, whatever their outcome
- * @param server for example {@code pgbase://main}
+ * @param jobs the continuous jobs, excluding adopted checkpoints
+ * @param pieces those that produced a backup, including adopted checkpoints
+ * @param bases the scheduled backups of the source, its <em>base backups</em>, whatever their outcome
+ * @param source for example {@code pgbase://main} or {@code /srv/www}
  */
-record WalJobRules(List<JobRecord> jobs, List<JobRecord> pieces, List<JobRecord> bases, String server) {
-    /** While no WAL follows a base backup, the delay before the next one quadruples each time, up to {@link #MAX_BASE_DELAY}. */
+record ContinuousJobRules(List<JobRecord> jobs, List<JobRecord> pieces, List<JobRecord> bases, String source) {
+    /** While nothing follows a base backup, the delay before the next one quadruples each time, up to {@link #MAX_BASE_DELAY}. */
     private static final Duration INITIAL_BASE_DELAY = Duration.ofSeconds(15);
 
     private static final Duration MAX_BASE_DELAY = Duration.ofDays(1);
@@ -60,37 +62,48 @@ record WalJobRules(List<JobRecord> jobs, List<JobRecord> pieces, List<JobRecord>
 
     private static final Duration FULL_JOB_DURATION = Duration.ofMinutes(55);
 
-    static WalJobRules of(ClusterState state, UUID client, String source) {
+    static ContinuousJobRules of(ClusterState state, UUID client, String source) {
         List<JobRecord> all = state.jobsOf(client).stream()
-                .filter(job -> job.isContinuous() && sourceOf(job).equals(source))
+                .filter(job -> ClusterHistory.follows(job, source))
                 .toList();
-        return new WalJobRules(
+        return new ContinuousJobRules(
                 all.stream().filter(job -> !job.recovered()).toList(),
                 all.stream()
                         .filter(job -> job.row().isPresent() && !job.isExpired())
                         .toList(),
                 state.jobsOf(client).stream()
                         .filter(JobRecord::isLiveBackup)
-                        .filter(job -> Source.allOf(job.input()).contains(Source.parse(WalSource.baseOf(source))))
+                        .filter(job -> Stream.concat(
+                                        Source.several(job.input()).stream(),
+                                        Stream.of(Source.place(job.input()))
+                                                .filter(_ -> Source.several(job.input())
+                                                        .isEmpty()))
+                                .anyMatch(part -> ClientResource.isIn(source, part)))
                         .toList(),
-                WalSource.baseOf(source));
+                source);
     }
 
-    /** Restricts the jobs to one of the client's machines, since each machine's server has its own WAL history. */
-    WalJobRules forMachine(Site machine, ClientResource client) {
-        Predicate<JobRecord> isOwn = job -> JobMachine.siteOf(job, client) == machine;
-        return new WalJobRules(
-                jobs.stream().filter(isOwn).toList(),
-                pieces.stream().filter(isOwn).toList(),
-                bases.stream().filter(isOwn).toList(),
-                server);
+    /** Leaves out the jobs that began before a time. */
+    ContinuousJobRules since(long micros) {
+        return filter(job -> job.openedMicros() >= micros);
+    }
+
+    private ContinuousJobRules filter(Predicate<JobRecord> isKept) {
+        return new ContinuousJobRules(
+                jobs.stream().filter(isKept).toList(),
+                pieces.stream().filter(isKept).toList(),
+                bases.stream().filter(isKept).toList(),
+                source);
+    }
+
+    /** Restricts the jobs to one of the client's machines, since each has its own history. */
+    ContinuousJobRules forMachine(Site machine, ClientResource client) {
+        return filter(job -> JobMachine.siteOf(job, client) == machine);
     }
 
     /** Restricts the jobs to the machine that is in service. */
-    WalJobRules inService(ClusterState state, Client client) {
-        return forMachine(
-                MachinesInService.of(state, client.id()).machineAt(WalSource.of(server), Long.MAX_VALUE),
-                client.view());
+    ContinuousJobRules inService(ClusterState state, Client client) {
+        return forMachine(MachinesInService.of(state, client.id()).machineAt(source, Long.MAX_VALUE), client.view());
     }
 
     /** Returns the start times, by id, of the client's backup jobs that a returned site did not complete. */
@@ -105,7 +118,7 @@ record WalJobRules(List<JobRecord> jobs, List<JobRecord> pieces, List<JobRecord>
             if (job.isContinuous()
                     && !job.recovered()
                     && job.epoch().equals(report.epoch())
-                    && sources.add(sourceOf(job) + " " + JobMachine.isOnOtherMachine(job))
+                    && sources.add(ClusterHistory.sourceOf(job) + " " + JobMachine.isOnOtherMachine(job))
                     && job.row().isEmpty()) {
                 unfinished.put(job.id(), job.openedMicros());
             }
@@ -120,7 +133,7 @@ record WalJobRules(List<JobRecord> jobs, List<JobRecord> pieces, List<JobRecord>
 
     /** Checks the job's row, because a job with several sources completes even if this source failed. */
     private boolean hasBase(JobRecord job) {
-        return job.row().filter(row -> NamedSourcePlanner.hasDump(row, server)).isPresent();
+        return job.row().filter(row -> ContinuousPlanner.isBaseOf(row, source)).isPresent();
     }
 
     /** The newest attempt at a base backup, if it has ended without one. */
@@ -128,13 +141,18 @@ record WalJobRules(List<JobRecord> jobs, List<JobRecord> pieces, List<JobRecord>
         return bases.stream().findFirst().filter(job -> job.state() != JobState.OPEN && !hasBase(job));
     }
 
-    /** Whether a base backup completed too late for the most recently ended WAL job. */
+    /** Whether a base backup completed too late for the most recently ended job. */
     boolean hasNewBase() {
         return jobs.stream()
                 .filter(job -> job.state() != JobState.OPEN)
                 .limit(1)
                 .anyMatch(job ->
                         lastBase().filter(base -> isTooLateFor(job, base)).isPresent());
+    }
+
+    /** Whether no job can begin, for want of any base backup. */
+    boolean lacksFirstBase() {
+        return jobs.isEmpty() && lastBase().isEmpty();
     }
 
     boolean isBaseRunning() {
@@ -173,10 +191,6 @@ record WalJobRules(List<JobRecord> jobs, List<JobRecord> pieces, List<JobRecord>
         return now.toEpochMilli() - bases.getFirst().endedMicros() / 1000 >= pauseMillis;
     }
 
-    static String sourceOf(JobRecord job) {
-        return Source.place(job.input());
-    }
-
     Optional<JobRecord> openJob() {
         return jobs.stream().filter(job -> job.state() == JobState.OPEN).findFirst();
     }
@@ -191,7 +205,7 @@ record WalJobRules(List<JobRecord> jobs, List<JobRecord> pieces, List<JobRecord>
 
     boolean isDue(Epoch epoch, Instant now) {
         if (jobs.isEmpty()) {
-            return lastBase().isPresent() && !isBaseRunning(); // a WAL job would fail without a base backup
+            return lastBase().isPresent() && !isBaseRunning(); // a job builds on a base backup
         }
         JobRecord last = jobs.getFirst();
         if (openJob().isPresent() || isBaseRunning() && pieces.isEmpty()) {
@@ -203,6 +217,19 @@ record WalJobRules(List<JobRecord> jobs, List<JobRecord> pieces, List<JobRecord>
         }
         return now.toEpochMilli() - last.endedMicros() / 1000
                 >= delayAfter(last).toMillis();
+    }
+
+    /** Whether the newest job was ended for a restore, which needs no pause. */
+    boolean wasEndedForRestore(ClusterState state, Instant now) {
+        return mayRollOver(now)
+                && jobs.stream()
+                        .limit(1)
+                        .filter(job -> job.state().isComplete())
+                        .anyMatch(job -> state.jobsOf(job.client()).stream()
+                                .takeWhile(other -> other.openedMicros() > job.openedMicros())
+                                .anyMatch(other -> other.isRestore()
+                                        && other.openedMicros() >= job.endedMicros()
+                                        && !RestoreSpec.of(other.job()).has(RestoreSpec.Flag.WARM)));
     }
 
     /** Whether so few jobs have begun in the last hour that another brings no {@link #THROTTLE_DELAY} near. */
@@ -240,12 +267,13 @@ record WalJobRules(List<JobRecord> jobs, List<JobRecord> pieces, List<JobRecord>
         return pause.compareTo(MAX_RETRY_DELAY) < 0 ? pause : MAX_RETRY_DELAY;
     }
 
-    /** Returns why no WAL is shipped while no job reports progress, or empty if the next job is about to. */
+    /** Returns why nothing is stored while no job reports progress, or empty if the next job is about to. */
     Optional<String> blockingReason() {
         if (jobs.isEmpty()) {
             return lastBase().isPresent()
                     ? Optional.empty()
-                    : Optional.of("it waits for a base backup. Back up this client");
+                    : Optional.of("it waits for a %s. Back up this client"
+                            .formatted(WalSource.isBase(source) ? "base backup" : "backup"));
         }
         return jobs.stream()
                 .filter(job -> job.state() != JobState.OPEN)
@@ -253,7 +281,8 @@ record WalJobRules(List<JobRecord> jobs, List<JobRecord> pieces, List<JobRecord>
                 .flatMap(job -> switch (job.state()) {
                     case FAILED -> Optional.of(job.message());
                     case COMPLETE_WITH_WARNINGS ->
-                        Optional.of("job %s has ended with a warning, as when the server stops".formatted(job.id()));
+                        Optional.of("job %s has ended with a warning, as when the server stops".formatted(job.id()))
+                                .filter(_ -> !Continuous.hasStates(source));
                     default -> Optional.empty();
                 });
     }

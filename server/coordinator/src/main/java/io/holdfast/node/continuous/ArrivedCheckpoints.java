@@ -1,4 +1,4 @@
-package io.holdfast.node.wal;
+package io.holdfast.node.continuous;
 
 import com.google.common.base.Suppliers;
 import io.holdfast.node.api.LossLedgerView;
@@ -7,7 +7,6 @@ import io.holdfast.node.api.Moment;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.Site;
-import io.holdfast.standard.WalSource;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Map;
@@ -17,8 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** How far the running WAL jobs have reached this site's store. Only the leader hears their agents, and it may be lost. Thread-safe. */
-public final class ArrivedWal {
+/** How far the running continuous jobs have reached this site's store. Only the leader hears their agents, and it may be lost. Thread-safe. */
+public final class ArrivedCheckpoints {
     /** What is only shown must neither hold up a failover for longer, nor make it fail. */
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
@@ -26,7 +25,7 @@ public final class ArrivedWal {
     private final Site site;
     private final Supplier<Map<UUID, Instant>> byJob;
 
-    ArrivedWal(Supplier<StateQueries> queries, WalCheckpointAdopter adopter, Site site) {
+    ArrivedCheckpoints(Supplier<StateQueries> queries, CheckpointAdopter adopter, Site site) {
         this.queries = queries;
         this.site = site;
         this.byJob = Suppliers.memoizeWithExpiration(
@@ -57,7 +56,7 @@ public final class ArrivedWal {
         return now.clients().stream()
                 .filter(client -> client.name().equals(point.clientName()))
                 .findFirst()
-                .flatMap(client -> WalJobRules.of(now.state(), client.id(), WalSource.of(point.source()))
+                .flatMap(client -> ContinuousJobRules.of(now.state(), client.id(), point.source())
                         .inService(now.state(), client)
                         .openJob())
                 .flatMap(this::of)

@@ -1,14 +1,17 @@
-package io.holdfast.node.wal;
+package io.holdfast.node.continuous;
 
+import com.google.common.cache.Cache;
+import com.google.common.cache.CacheBuilder;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.jobs.SuspectBackupMarker;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.PoolQueries;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
-import io.holdfast.node.stores.WalCheckpoints;
+import io.holdfast.node.stores.Checkpoints;
 import io.holdfast.replication.pool.PoolMemberClient;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.DivergenceReport;
@@ -19,27 +22,39 @@ import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Site;
 import java.io.IOException;
+import java.io.InterruptedIOException;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Applies {@link WalCheckpoints} on the leader: finds the last checkpoints of unfinished jobs in a store, and lists them. Blocks. */
-record WalCheckpointAdopter(RaftClusterStateStore stateStore, NodeRpcClients rpcClients) {
-    private static final Logger LOG = LoggerFactory.getLogger(WalCheckpointAdopter.class);
+/** Applies {@link Checkpoints} on the leader: finds the last checkpoints of unfinished jobs in a store, and lists them. Blocks. */
+final class CheckpointAdopter {
+    private static final Logger LOG = LoggerFactory.getLogger(CheckpointAdopter.class);
 
     /** More than a busy job stores between two checkpoints of an idle one. */
     private static final int RECENT_PIECES_PER_JOB = 20;
+
+    private final RaftClusterStateStore stateStore;
+    private final NodeRpcClients rpcClients;
+
+    /** After a failover, the search of each job passes the checkpoints of all others. */
+    private final Cache<ChunkId, UUID> jobsByHeader =
+            CacheBuilder.newBuilder().maximumSize(20_000).build();
+
+    CheckpointAdopter(RaftClusterStateStore stateStore, NodeRpcClients rpcClients) {
+        this.stateStore = stateStore;
+        this.rpcClients = rpcClients;
+    }
 
     /** Adopts an interrupted job's last checkpoint from the active site's store. Idempotent. */
     void adoptInterrupted(StateQueries queries, JobRecord job) throws IOException {
@@ -71,17 +86,17 @@ record WalCheckpointAdopter(RaftClusterStateStore stateStore, NodeRpcClients rpc
                                     Continuous.coveredUntil(last.record().optional()));
                         }
                     } catch (IOException e) {
-                        LOG.debug("The WAL at storage {} is unknown: {}", at, e.getMessage());
+                        LOG.debug("The checkpoints at storage {} are unknown: {}", at, e.getMessage());
                     }
                 }));
         return coverage;
     }
 
-    /** The last checkpoints that a returned site has of a client's unfinished jobs. It may have shipped WAL long after it was cut off. */
+    /** The last checkpoints that a returned site has of a client's unfinished jobs. It may have gone on long after it was cut off. */
     List<PieceHeader> findReturned(StateQueries queries, DivergenceReport report, UUID client, Endpoint storage)
             throws IOException {
         ClusterState state = queries.state();
-        Map<UUID, Long> unfinished = WalJobRules.unfinishedAt(report, state, client);
+        Map<UUID, Long> unfinished = ContinuousJobRules.unfinishedAt(report, state, client);
         Optional<Endpoint> returned = queries.addressAt(storage, report.epoch().site());
         if (unfinished.isEmpty() || returned.isEmpty()) {
             return List.of();
@@ -115,12 +130,18 @@ record WalCheckpointAdopter(RaftClusterStateStore stateStore, NodeRpcClients rpc
     }
 
     private void adopt(StateQueries queries, PieceHeader checkpoint) throws IOException {
-        CatalogRow row = WalCheckpoints.row(checkpoint);
+        CatalogRow row = Checkpoints.row(checkpoint);
         if (JobPlanner.findBackupJob(stateStore.state(), row.piece()).isEmpty()
                 && stateStore.state().expiry(row.piece()).isEmpty()) {
             rpcClients.catalogOf(queries, row.record()).record(row);
-            stateStore.submit(new StateCommand.PieceRecovered(
-                    WalCheckpoints.jobOf(queries.state(), row).orElseThrow(), stateStore.lineage()));
+            JobRecord job = Checkpoints.jobOf(queries.state(), row).orElseThrow();
+            try {
+                var _ = new SuspectBackupMarker(stateStore, rpcClients).markIfSuspect(row.record(), job.totals());
+            } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+                throw new InterruptedIOException("This node no longer leads");
+            }
+            stateStore.submit(new StateCommand.PieceRecovered(job, stateStore.lineage()));
         }
     }
 
@@ -144,31 +165,52 @@ record WalCheckpointAdopter(RaftClusterStateStore stateStore, NodeRpcClients rpc
         for (Endpoint store : PoolQueries.stores(state, storage)) {
             try {
                 PoolMemberClient member = rpcClients.poolMember(store);
-                Set<UUID> wanted = new HashSet<>(search.jobs());
-                List<PieceHeader> found = new ArrayList<>();
-                int seen = 0;
-                for (ChunkId id : member.pieces().stream()
-                        .takeWhile(one -> !search.later().contains(one))
-                        .toList()
-                        .reversed()) {
-                    if (wanted.isEmpty()
-                            || seen++ == search.maxPieces()
-                            || search.earlier().contains(id)) {
-                        break;
-                    }
-                    Optional<PieceHeader> header = member.piece(id)
-                            .filter(piece -> wanted.contains(piece.job()) && WalCheckpoints.isCheckpoint(piece));
-                    if (header.isPresent()
-                            && rpcClients.storage(storage).holds(header.get().job(), id)) {
-                        wanted.remove(header.get().job());
-                        found.add(header.get());
-                    }
+                Map<UUID, PieceHeader> found = new HashMap<>();
+                // A store may have millions of checkpoints, and those that are sought are among its last.
+                List<ChunkId> newest = member.newestPieces();
+                if (!searchBackwards(member, storage, newest, search, found)) {
+                    var _ = searchBackwards(member, storage, member.pieces(), search, found);
                 }
-                return found;
+                return List.copyOf(found.values());
             } catch (IOException e) {
                 failure = e; // every member of a pool has all PIECE frames
             }
         }
         throw failure;
+    }
+
+    /** Returns false if the search may have to go on before the first of these pieces. */
+    private boolean searchBackwards(
+            PoolMemberClient member,
+            Endpoint storage,
+            List<ChunkId> pieces,
+            Search search,
+            Map<UUID, PieceHeader> found)
+            throws IOException {
+        int seen = 0;
+        for (ChunkId id : pieces.stream()
+                .takeWhile(one -> !search.later().contains(one))
+                .toList()
+                .reversed()) {
+            if (found.size() == search.jobs().size()
+                    || seen++ == search.maxPieces()
+                    || search.earlier().contains(id)) {
+                return true;
+            }
+            Predicate<UUID> isSought = job -> search.jobs().contains(job) && !found.containsKey(job);
+            if (Optional.ofNullable(jobsByHeader.getIfPresent(id))
+                    .filter(isSought.negate())
+                    .isPresent()) {
+                continue;
+            }
+            Optional<PieceHeader> header = member.piece(id);
+            header.ifPresent(piece -> jobsByHeader.put(id, piece.job()));
+            if (header.filter(piece -> isSought.test(piece.job()) && Checkpoints.isCheckpoint(piece))
+                            .isPresent()
+                    && rpcClients.storage(storage).holds(header.get().job(), id)) {
+                found.put(header.get().job(), header.get());
+            }
+        }
+        return found.size() == search.jobs().size();
     }
 }

@@ -1,4 +1,4 @@
-package io.holdfast.node.wal;
+package io.holdfast.node.continuous;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -7,11 +7,11 @@ import io.holdfast.chunk.Frame;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
-class WalProgressTest {
+class CheckpointProgressTest {
     private static final ChunkId FIRST = Frame.id(new byte[] {1});
     private static final ChunkId SECOND = Frame.id(new byte[] {2});
 
-    private final WalProgress progress = new WalProgress();
+    private final CheckpointProgress progress = new CheckpointProgress();
 
     private static Instant at(long second) {
         return Instant.ofEpochSecond(second);

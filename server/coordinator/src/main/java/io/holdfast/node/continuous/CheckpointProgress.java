@@ -1,14 +1,17 @@
-package io.holdfast.node.wal;
+package io.holdfast.node.continuous;
 
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.PieceHeader;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
 
-/** The checkpoints that the agent of one WAL job has reported, and which of them the other site has. Thread-safe. */
-final class WalProgress {
+/** The checkpoints that the agent of one continuous job has reported, and which of them the other site has. Thread-safe. */
+final class CheckpointProgress {
     /** While the other site is unreachable, older checkpoints are dropped. */
     private static final int MAX_PENDING = 64;
 
@@ -18,7 +21,36 @@ final class WalProgress {
     private Optional<Instant> protectedUntil = Optional.empty();
     private Instant lastReported = Instant.MIN;
 
-    /** @param until by the database's clock; capped at {@code now}, so that a fast clock cannot hide a stall */
+    /** The headers of {@link #pending} and of the last replicated checkpoint, as the storage has them. */
+    private final Map<ChunkId, PieceHeader> headers = new HashMap<>();
+
+    private Optional<PieceHeader> newest = Optional.empty();
+    private Optional<ChunkId> newestId = Optional.empty();
+
+    /** Records a checkpoint's header, before {@link #recordCheckpoint}. */
+    synchronized void recordHeader(ChunkId checkpoint, PieceHeader header, boolean isClean) {
+        headers.keySet().removeIf(id -> !pending.containsKey(id) && !lastReplicated.equals(Optional.of(id)));
+        newest = Optional.of(header);
+        newestId = Optional.of(checkpoint);
+        if (isClean) {
+            headers.put(checkpoint, header);
+        }
+    }
+
+    synchronized boolean hasNewest(ChunkId checkpoint) {
+        return newestId.equals(Optional.of(checkpoint));
+    }
+
+    synchronized Optional<PieceHeader> newest() {
+        return newest;
+    }
+
+    /** The last checkpoint that the other site has, unless it looks like ransomware. */
+    synchronized Optional<PieceHeader> lastReplicatedIfClean() {
+        return lastReplicated.map(headers::get);
+    }
+
+    /** @param until by the client's clock; capped at {@code now}, so that a fast clock cannot hide a stall */
     synchronized void recordCheckpoint(ChunkId checkpoint, Instant until, Instant now) {
         if (until.equals(lastReported)) {
             return;
@@ -26,7 +58,7 @@ final class WalProgress {
         lastReported = until;
         storedUntil = Optional.of(until.isAfter(now) ? now : until);
         if (lastReplicated.equals(Optional.of(checkpoint))) {
-            protectedUntil = storedUntil; // the database is idle
+            protectedUntil = storedUntil; // the source is idle
         } else {
             pending.put(checkpoint, storedUntil.get());
             if (pending.size() > MAX_PENDING) {
