@@ -20,8 +20,7 @@ import java.util.Optional;
 
 /**
  * One job that ships a server's WAL. Each of its pieces has the newest base backup and all WAL since, so none needs another; what
- * earlier pieces have is only referenced. WAL is appended as files {@code wal/JOB/GROUP/POSITION}, so that a checkpoint sends each
- * byte once, and rewrites only small folders.
+ * earlier pieces have is only referenced, and a {@link LogAppender} adds the rest.
  *
  * <p>A job first rereads the end of the stored WAL from the server, and commits nothing unless the {@link PgWalFingerprint} is
  * the same. Otherwise it asks for a new base backup.
@@ -36,8 +35,6 @@ final class PgWalShipper {
     /** The slot retains stored WAL this long, so that DR can resume from its own position after a failover. */
     private static final Duration SLOT_RETENTION = Duration.ofMinutes(5);
 
-    private static final int FILES_PER_GROUP = 32;
-
     private static final String RESET_MESSAGE =
             "The server was restored or reset, so its WAL does not continue what is stored";
 
@@ -48,7 +45,7 @@ final class PgWalShipper {
     private final JobMonitor monitor;
     private final PgWalSlot slot;
     private final Instant baseEndTime;
-    private final String jobFolder;
+    private final LogAppender appender;
     private final Deque<Stored> unreleased = new ArrayDeque<>();
     private final PgWalParser parser = new PgWalParser(this::inspect);
     private final List<PgWalFingerprint> pendingBackupEnds = new ArrayList<>();
@@ -62,8 +59,6 @@ final class PgWalShipper {
 
     private Optional<Instant> coveredUntil = Optional.empty();
     private Instant lastChange = Instant.EPOCH;
-    private String groupFolder = "";
-    private int fileCount;
 
     private PgWalShipper(DumpWriter dump, PgWalSlot slot, PgWalRange wal, PgWalFingerprint tail, Instant baseEndTime) {
         this.dump = dump;
@@ -73,7 +68,7 @@ final class PgWalShipper {
         this.tail = tail;
         this.position = wal.segmentStart(tail.from());
         this.baseEndTime = baseEndTime;
-        this.jobFolder = PgWalRange.toFileName(wal.to());
+        this.appender = new LogAppender(dump, WAL_FOLDER);
         unreleased.add(new Stored(System.nanoTime(), position));
     }
 
@@ -144,14 +139,7 @@ final class PgWalShipper {
 
     /** Carries over an earlier piece's WAL from the given position on. */
     private static void carryOverWal(StoredDump earlier, long from, DumpWriter dump) throws IOException {
-        StoredDump jobs = earlier.folder(WAL_FOLDER).orElseThrow();
-        List<String> names = jobs.folderNames();
-        for (int i = 0; i < names.size(); i++) {
-            if (i + 1 == names.size() || PgWalRange.parseFileName(names.get(i + 1)) > from) {
-                dump.folder(WAL_FOLDER)
-                        .reuseFolder(names.get(i), jobs.folder(names.get(i)).orElseThrow());
-            }
-        }
+        new LogAppender(dump, WAL_FOLDER).carryOver(earlier, from);
         PgWalFingerprint.backupEndsOf(earlier).stream()
                 .filter(end -> end.from() >= from)
                 .forEach(end -> end.noteAsBackupEnd(dump));
@@ -264,15 +252,9 @@ final class PgWalShipper {
     }
 
     private void append(PgWalReceiver receiver, long end) throws IOException {
-        DumpWriter job = dump.folder(WAL_FOLDER).folder(jobFolder);
-        String name = PgWalRange.toFileName(wal.to());
-        if (fileCount++ % FILES_PER_GROUP == 0) {
-            job.closeFolder(groupFolder);
-            groupFolder = name;
-        }
         try (InputStream bytes = receiver.open(wal.to(), end)) {
-            if (job.folder(groupFolder).add(name, bytes) != end - wal.to()) {
-                job.folder(groupFolder).remove(name);
+            if (appender.append(wal.to(), bytes) != end - wal.to()) {
+                appender.remove(wal.to());
                 throw new JobFailed("pg_receivewal has written less than the server says");
             }
         }
