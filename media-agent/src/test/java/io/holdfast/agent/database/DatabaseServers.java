@@ -20,6 +20,8 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(600)
 abstract class DatabaseServers {
     static final String PG = "PATH=$(ls -d /usr/lib/postgresql/*/bin | tail -1):$PATH; runuser -u postgres -- ";
+    private static final String SMALL_MARIADB = "--no-defaults --user=mysql --innodb-log-file-size=16M --innodb-flush-log-at-trx-commit=0";
+
     static ClientMachine client;
     static int port;
 
@@ -66,13 +68,19 @@ abstract class DatabaseServers {
         hasMariaDb = true;
         client.sh("""
                 install -d -o mysql maria
-                small='--no-defaults --user=mysql --innodb-log-file-size=16M --innodb-flush-log-at-trx-commit=0'
-                mariadb-install-db $small --datadir=$PWD/maria --skip-test-db >/dev/null
-                mariadbd $small --datadir=$PWD/maria --socket=$PWD/maria.sock --skip-networking --log-bin=bin \\
+                mariadb-install-db %s --datadir=$PWD/maria --skip-test-db >/dev/null
+                echo "socket = $PWD/maria.sock" | tee agent/databases/mysql.conf > agent/databases/mariadb.conf
+                """.formatted(SMALL_MARIADB));
+        runMariaDb(options);
+    }
+
+    /** Starts the server in the folder that {@link #startMariaDb} has made. */
+    static void runMariaDb(String options) throws IOException {
+        client.sh("""
+                mariadbd %s --datadir=$PWD/maria --socket=$PWD/maria.sock --skip-networking --log-bin=bin \\
                     --binlog-format=ROW --gtid-strict-mode --log-bin-trust-function-creators %s >maria.log 2>&1 &
                 until mariadb-admin --no-defaults -S maria.sock ping >/dev/null 2>&1; do kill -0 $!; sleep 0.2; done
-                echo "socket = $PWD/maria.sock" | tee agent/databases/mysql.conf > agent/databases/mariadb.conf
-                """.formatted(options));
+                """.formatted(SMALL_MARIADB, options));
     }
 
     @AfterAll

@@ -1,5 +1,11 @@
 package io.holdfast.agent.database;
 
+import java.util.Map;
+import java.util.HexFormat;
+import java.util.stream.Collectors;
+import io.holdfast.standard.Letters;
+import java.nio.charset.StandardCharsets;
+import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.DumpWriter;
@@ -20,20 +26,66 @@ final class BinlogCoverageCheck {
     private static final String IS_REPLICATING_QUERY =
             "SHOW GLOBAL STATUS WHERE Variable_name = 'Slaves_running' AND Value <> '0'; SHOW GLOBAL VARIABLES WHERE Variable_name = 'wsrep_on' AND Value = 'ON'";
 
+    private static final List<String> MARIADB_SETTINGS = List.of("log_bin = ON", "binlog_format = ROW", "encrypt_binlog = OFF");
+
+    private static final List<String> MYSQL_SETTINGS = List.of(
+            "log_bin = ON", "binlog_format = ROW", "binlog_encryption = OFF", "binlog_transaction_compression = OFF", "log_replica_updates = ON", "log_slave_updates = ON");
+
+    private static final String FOREIGN_CASCADE_QUERY = """
+            SELECT HEX(table_name) FROM information_schema.referential_constraints
+            WHERE HEX(constraint_schema) = '%1$s' AND HEX(unique_constraint_schema) <> '%1$s'
+            AND CONCAT(update_rule, delete_rule) RLIKE 'CASCADE|SET' LIMIT 1\
+            """;
+
     private BinlogCoverageCheck() {}
 
-    /** Returns why the binary log cannot restore the database; empty if it can. */
-    static Optional<String> findProblem(MariaDbClientRunner server, String database, JobMonitor monitor)
+    /** Notices that a server has applied changes as a replica without logging them. */
+    interface ReplicaWatch {
+        boolean hasUnloggedChanges(BinlogSession session) throws IOException;
+    }
+
+    /** Like {@link #requireNoGap}, for each moment after a dump. */
+    static ReplicaWatch watchReplica(MariaDbClientRunner server, StoredDump dump) throws IOException {
+        Optional<String> dumped = dump.note(POSITION_NOTE_KEY);
+        if (server.isMySql() || (dumped.isEmpty() && logsReplication(server, dump.monitor()))) {
+            return _ -> false;
+        }
+        return session -> !session.query(REPLICA_POSITION_QUERY).equals(List.of(dumped.orElse(NEVER_REPLICATED)));
+    }
+
+    /** Returns the server's global variables that concern its binary log. Each kind and version lacks some. */
+    static Map<String, String> settings(MariaDbClientRunner server, JobMonitor monitor) throws IOException {
+        return server.sql(monitor, "SHOW GLOBAL VARIABLES WHERE Variable_name RLIKE 'binlog|^log_(bin|.*_updates)|^version$|^lower_case_table'")
+                .lines()
+                .map(line -> line.split("\t", 2))
+                .collect(Collectors.toMap(row -> row[0], row -> row[1]));
+    }
+
+    /** Returns why the binary log cannot restore the database, and what to set; empty if it can. */
+    static Optional<String> findProblem(MariaDbClientRunner server, Map<String, String> settings, String database, JobMonitor monitor)
             throws IOException {
-        Optional<String> status = server.sqlIfPermitted("SHOW MASTER STATUS");
+        String version = settings.getOrDefault("version", "");
+        if (version.contains("MariaDB") == server.isMySql()) {
+            return Optional.of("this server needs the source " + (server.isMySql() ? "mariadb://" : "mysql://") + database);
+        }
+        Optional<String> unset = findUnset(settings, server.isMySql() ? MYSQL_SETTINGS : MARIADB_SETTINGS);
+        if (unset.isPresent()) {
+            return unset;
+        }
+        boolean hasNewNames = server.isMySql() && !version.matches("(5|8\\.[01])\\..*");
+        Optional<String> status = server.sqlIfPermitted(hasNewNames ? "SHOW BINARY LOG STATUS" : "SHOW MASTER STATUS");
         if (status.isEmpty()) {
-            return Optional.of("the backup user needs GRANT BINLOG MONITOR ON *.*");
+            return Optional.of("the backup user needs GRANT %s ON *.*".formatted(server.isMySql() ? "RELOAD, REPLICATION CLIENT" : "BINLOG MONITOR"));
         }
         List<String> columns = List.of(status.get().split("\t", -1));
         if (isFiltered(database, columns.get(2), columns.get(3))) {
-            return Optional.of("binlog_do_db or binlog_ignore_db leaves this database out of the binary log");
+            return Optional.of("binlog_do_db or binlog_ignore_db leaves this database out of the binary log. Remove that setting");
         }
-        if (!logsReplication(server, monitor)
+        if (server.isMySql()) {
+            if (!MariaDbVisibilityCheck.of(server, database, monitor).grants().hasGlobal("RELOAD", database)) {
+                return Optional.of("the backup user needs GRANT RELOAD ON *.*");
+            }
+        } else if (!logsReplication(server, monitor)
                 && (!server.sql(monitor, IS_REPLICATING_QUERY).isEmpty()
                         || !server.sqlIfPermitted("SHOW ALL SLAVES STATUS")
                                 .orElse("")
@@ -42,8 +94,35 @@ final class BinlogCoverageCheck {
                     "this replica or Galera node does not log the changes that it applies. Start it with log_slave_updates");
         }
         return database.contains("->") || database.startsWith(" ")
-                ? Optional.of("mariadb-binlog cannot rewrite this database's name")
+                ? Optional.of("the log's decoder cannot rewrite this database's name")
                 : Optional.empty();
+    }
+
+    /** Returns what else would make a continuous job miss changes unnoticed. */
+    static Optional<String> findProblemToFollow(MariaDbClientRunner server, Map<String, String> settings, String database, JobMonitor monitor)
+            throws IOException {
+        if (!settings.getOrDefault("lower_case_table_names", "0").equals("0") && !Letters.lower(database).equals(database)) {
+            return Optional.of("the server logs its name as %s. Write it so in the source".formatted(Letters.lower(database)));
+        }
+        String hexName = HexFormat.of().withUpperCase().formatHex(database.getBytes(StandardCharsets.UTF_8));
+        return server.queryNames(monitor, "", FOREIGN_CASCADE_QUERY.formatted(hexName)).stream()
+                .findFirst()
+                .map("a foreign key of table %s cascades from another database, which the binary log does not show. Make it RESTRICT"::formatted)
+                .or(() -> findUnset(settings, List.of("binlog_alter_two_phase = OFF")));
+    }
+
+    private static Optional<String> findUnset(Map<String, String> settings, List<String> required) {
+        List<String> unset = required.stream()
+                .filter(line -> {
+                    String[] sides = line.split(" = ", -1);
+                    return !settings.getOrDefault(sides[0], sides[1]).equals(sides[1]);
+                })
+                // log_bin takes the name of the files.
+                .map(line -> line.replace("log_bin = ON", "log_bin = binlog"))
+                .toList();
+        return unset.isEmpty()
+                ? Optional.empty()
+                : Optional.of("the server lacks a setting. Add to [mysqld] in its configuration, and restart it: " + String.join(", ", unset));
     }
 
     /** The server ignores {@code ignoreDb} if {@code doDb} has an entry. */

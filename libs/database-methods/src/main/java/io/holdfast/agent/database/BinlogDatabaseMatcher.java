@@ -1,13 +1,14 @@
 package io.holdfast.agent.database;
 
 import io.holdfast.agent.piece.JobFailed;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Decides which parts of a binary log concern one database. Backup and restore use the same rule. */
 final class BinlogDatabaseMatcher {
     /** These statements are logged with their session's database but change nothing in it. */
-    private static final Pattern TRANSACTION_CONTROL = Pattern.compile("XA |SAVEPOINT |ROLLBACK|COMMIT");
+    private static final Pattern TRANSACTION_CONTROL = Pattern.compile("XA |SAVEPOINT |ROLLBACK|COMMIT|BEGIN");
 
     private static final Pattern DDL_VERB = Pattern.compile("(?im)^[ \\t]*+(ALTER|CREATE|DROP|RENAME|TRUNCATE)\\b");
 
@@ -24,6 +25,22 @@ final class BinlogDatabaseMatcher {
     private static final Pattern ACCOUNT_STATEMENT = statement(
             "(?:(?:CREATE(?: OR REPLACE)?|ALTER|DROP|RENAME) (?:USER|ROLE|SERVER)|GRANT|REVOKE|SET (?:PASSWORD|DEFAULT ROLE))\\b");
 
+    /** These change no data, and a replay may lack the privilege for them. */
+    private static final Pattern MAINTENANCE_STATEMENT = statement("(?:FLUSH|ANALYZE|OPTIMIZE)\\b");
+
+    /** What a replay can run, unless it names a database. */
+    private static final Pattern DEFINITION = statement(
+            "(?:TRUNCATE|REPAIR|(?:CREATE|ALTER|DROP|RENAME)"
+                    + "(?: (?:OR REPLACE|(?:ALGORITHM|DEFINER)=\\S++|SQL SECURITY \\w++|UNIQUE|FULLTEXT|SPATIAL|ONLINE|IGNORE)){0,4}"
+                    + " (?:TABLES?|INDEX|VIEW|SEQUENCE|PROCEDURE|FUNCTION|TRIGGER|EVENT))\\b");
+
+    /** A string, a comment, or a name (group 1) and any dot after it (group 2). */
+    private static final Pattern TOKEN = Pattern.compile(
+            "(?s)'(?:[^'\\\\]|\\\\.)*+'|/\\*(?!M?!).*?\\*/|(?:#|--\\s)[^\\n]*+|(`[^`]*+`|\"[^\"]*+\"|[\\w$\\x80-\\xff]++)(" + GAP + "\\.)?");
+
+    private static final Pattern NO_DATABASE = Pattern.compile("(?i)\\d++|NEW|OLD");
+    private static final Pattern FIRST_WORD = statement("(\\w{1,20})");
+
     /** A definition with its object's database as the group. An ALTER that moves a table or partition may change a second one. */
     private static final Pattern QUALIFIED_DEFINITION = statement(
             "(?:CREATE|ALTER(?!.*\\b(?:RENAME|EXCHANGE|CONVERT)\\b))"
@@ -33,9 +50,13 @@ final class BinlogDatabaseMatcher {
     private final String rawName;
     private final Pattern qualifierPattern;
 
+    /** Finds all that a server might take for the database's name before a dot. */
+    private final Pattern anyQualifierPattern;
+
     BinlogDatabaseMatcher(String name) {
         this.rawName = LineFilterStream.toRaw(name);
         this.qualifierPattern = MariaDbDumpRewriter.qualifierPattern(name);
+        this.anyQualifierPattern = Pattern.compile("(?is)(?<![A-Z_$])(?<![A-Z_$]\\d)" + Pattern.quote(rawName.replace("`", "``")) + "[`\"]?" + GAP + "\\.");
     }
 
     /** @param regex in which each space stands for a {@link #GAP} */
@@ -50,9 +71,38 @@ final class BinlogDatabaseMatcher {
         }
         String statement = event.statement();
         Matcher definition = QUALIFIED_DEFINITION.matcher(statement);
-        return !TRANSACTION_CONTROL.matcher(statement).lookingAt()
-                && !ACCOUNT_STATEMENT.matcher(statement).lookingAt()
+        return !changesNoDatabase(statement)
                 && !(definition.lookingAt() && !definition.group(1).equalsIgnoreCase(rawName));
+    }
+
+    private static boolean changesNoDatabase(String statement) {
+        return TRANSACTION_CONTROL.matcher(statement).lookingAt()
+                || ACCOUNT_STATEMENT.matcher(statement).lookingAt()
+                || MAINTENANCE_STATEMENT.matcher(statement).lookingAt();
+    }
+
+    /**
+     * Describes a statement that may change this database, and that a replay into a copy would skip or fail at. In doubt it is one,
+     * which costs only a dump.
+     */
+    Optional<String> findUnreplayable(BinlogEventHead event) throws JobFailed {
+        String statement = event.statement();
+        if (!event.isQuery() || changesNoDatabase(statement)) {
+            return Optional.empty();
+        }
+        boolean isUnreplayable = matches(event)
+                ? !DEFINITION.matcher(statement).lookingAt() || hasQualifiedName(statement) || event.hasLongStatement() || event.hasFailed()
+                : anyQualifierPattern.matcher(statement).find() || (event.hasLongStatement() && DEFINITION.matcher(statement).lookingAt());
+        if (!isUnreplayable) {
+            return Optional.empty();
+        }
+        Matcher verb = FIRST_WORD.matcher(statement);
+        return Optional.of("a statement (%s ...) that cannot be replayed, such as one that names a database, or that was run without binlog_format = ROW"
+                .formatted(verb.lookingAt() ? verb.group(1) : ""));
+    }
+
+    private static boolean hasQualifiedName(String statement) {
+        return TOKEN.matcher(statement).results().anyMatch(token -> token.group(2) != null && !NO_DATABASE.matcher(token.group(1)).matches());
     }
 
     /** Whether the event is a statement that a replay of this database does not run. */

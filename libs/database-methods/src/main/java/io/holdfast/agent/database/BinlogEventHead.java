@@ -15,7 +15,7 @@ import java.util.zip.CRC32;
 import java.util.zip.DataFormatException;
 import java.util.zip.Inflater;
 
-/** The start of a MariaDB binary log event, enough to tell what it belongs to. The rest stays in the stream. */
+/** The start of a MariaDB or MySQL binary log event, enough to tell what it belongs to. The rest stays in the stream. */
 final class BinlogEventHead {
     static final int MAX_HEAD_BYTES = 1 << 17;
 
@@ -25,19 +25,35 @@ final class BinlogEventHead {
     /** Time (4), type (1), server (4), size (4), next position (4), flags (2). */
     private static final int HEADER_BYTES = 19;
 
+    private static final int MAX_DEFLATE_RATIO = 1032;
+
     private static final int QUERY_EVENT = 2;
+    private static final int STOP_EVENT = 3;
+    private static final int ROTATE_EVENT = 4;
     private static final int COMMIT_EVENT = 16;
     private static final int LOAD_QUERY_EVENT = 18;
     private static final int TABLE_MAP_EVENT = 19;
     private static final int INCIDENT_EVENT = 26;
     private static final int IGNORABLE_EVENT = 28;
     private static final int XA_PREPARE_EVENT = 38;
-    private static final int ANNOTATION_EVENT = 160;
+    private static final int COMPRESSED_TRANSACTION_EVENT = 40;
     private static final int BEGIN_EVENT = 162;
+    private static final int ENCRYPTION_EVENT = 164;
     private static final int COMPRESSED_QUERY_EVENT = 165;
 
-    /** Written, updated and deleted rows, in two versions, plain and compressed. */
-    private static final Set<Integer> ROWS_EVENTS = Set.of(23, 24, 25, 30, 31, 32, 166, 167, 168, 169, 170, 171);
+    /** Written, updated and deleted rows, in two versions, plain and compressed; and MySQL's partial updates. */
+    private static final Set<Integer> ROWS_EVENTS = Set.of(23, 24, 25, 30, 31, 32, 39, 166, 167, 168, 169, 170, 171);
+
+    /** MySQL's counterparts of {@link #BEGIN_EVENT}: with a GTID, without one, and with a tagged one. */
+    private static final Set<Integer> MYSQL_BEGIN_EVENTS = Set.of(33, 34, 42);
+
+    private static final Set<Integer> ANNOTATION_EVENTS = Set.of(29, 160);
+
+    /** The values that a statement uses: an auto-increment, a random seed, a variable, the blocks of LOAD DATA. */
+    private static final Set<Integer> VALUE_EVENTS = Set.of(5, 9, 11, 13, 14, 17);
+
+    /** The file's format, MySQL's earlier GTIDs, and MariaDB's checkpoint and earlier GTIDs. */
+    private static final Set<Integer> HOUSEKEEPING_EVENTS = Set.of(15, 35, 161, 163);
 
     /** A table map, and each event with its rows, begins with the table's number (6) and flags (2). */
     private static final int TABLE_ID_BYTES = 6;
@@ -47,6 +63,7 @@ final class BinlogEventHead {
 
     private static final int FLAG_IGNORABLE = 0x80;
     private static final int FLAG_STATEMENT_END = 1;
+    private static final int FLAG_STANDALONE = 1;
     private static final int FLAG_GROUP_COMMIT = 2;
     private static final int FLAG_PREPARED_XA = 64;
     private static final int FLAG_COMPLETED_XA = 128;
@@ -141,7 +158,7 @@ final class BinlogEventHead {
 
     /** Whether this event has the statement that caused the following rows. No replay needs it. */
     boolean isAnnotation() {
-        return type() == ANNOTATION_EVENT;
+        return ANNOTATION_EVENTS.contains(type());
     }
 
     /** Returns the note written by {@link #blankHead}; empty for any other event. */
@@ -166,6 +183,14 @@ final class BinlogEventHead {
         return Integer.toUnsignedLong(ByteBuffer.wrap(head).order(LITTLE_ENDIAN).getInt(0));
     }
 
+    void setEpochSeconds(long seconds) {
+        boolean hasChecksum = endsWithChecksum();
+        ByteBuffer event = ByteBuffer.wrap(head).order(LITTLE_ENDIAN).putInt(0, (int) seconds);
+        if (hasChecksum) {
+            event.putInt(head.length - 4, checksum(head, head.length - 4));
+        }
+    }
+
     private int type() {
         return Byte.toUnsignedInt(head[4]);
     }
@@ -175,6 +200,36 @@ final class BinlogEventHead {
         return (head[HEADER_BYTES - 2] & 1) != 0;
     }
 
+    /** Returns a log's first event as it is once the server has closed the file. */
+    byte[] asNotInUse() {
+        byte[] closed = head.clone();
+        closed[HEADER_BYTES - 2] &= ~1;
+        return closed;
+    }
+
+    boolean endsFile() {
+        return type() == STOP_EVENT || type() == ROTATE_EVENT;
+    }
+
+    boolean isBetweenTransactions() {
+        return endsFile() || HOUSEKEEPING_EVENTS.contains(type());
+    }
+
+    /** Whether a transaction may have this event after its first one, and Holdfast knows what it means. */
+    boolean isReadable() {
+        return isQuery() || isTableMap() || hasRows() || isCommit() || isXaPrepare() || isAnnotation() || VALUE_EVENTS.contains(type());
+    }
+
+    /** Says what an event is that no replay can pass, and how to avoid it. */
+    String describeUnreadable() {
+        return switch (type()) {
+            case INCIDENT_EVENT -> "an incident: the server has not logged all changes";
+            case COMPRESSED_TRANSACTION_EVENT -> "a compressed transaction. Set binlog_transaction_compression = OFF in all sessions";
+            case ENCRYPTION_EVENT -> "encrypted events. Set encrypt_binlog = OFF";
+            default -> "an unexpected event of type " + type();
+        };
+    }
+
     /** Whether this event reports that the server failed to log a change. */
     boolean isIncident() {
         return type() == INCIDENT_EVENT;
@@ -182,21 +237,35 @@ final class BinlogEventHead {
 
     /** A transaction lasts until the next event for which this is true. */
     boolean beginsTransaction() {
-        return type() == BEGIN_EVENT;
+        return type() == BEGIN_EVENT || MYSQL_BEGIN_EVENTS.contains(type());
+    }
+
+    /** Whether this event also stands for BEGIN, which MySQL logs as a statement. */
+    boolean opensTransaction() throws JobFailed {
+        return type() == BEGIN_EVENT && (byteAt(FLAGS_OFFSET) & FLAG_STANDALONE) == 0;
+    }
+
+    boolean isCommit() {
+        return type() == COMMIT_EVENT;
     }
 
     /** Whether this event begins the first half of an XA transaction: the changes and XA PREPARE. */
     boolean beginsXa() throws JobFailed {
-        return beginsTransaction() && (byteAt(FLAGS_OFFSET) & FLAG_PREPARED_XA) != 0;
+        return type() == BEGIN_EVENT && (byteAt(FLAGS_OFFSET) & FLAG_PREPARED_XA) != 0;
     }
 
     /** Whether this event begins the second half of an XA transaction: XA COMMIT or XA ROLLBACK. */
     boolean beginsXaCompletion() throws JobFailed {
-        return beginsTransaction() && (byteAt(FLAGS_OFFSET) & FLAG_COMPLETED_XA) != 0;
+        return type() == BEGIN_EVENT && (byteAt(FLAGS_OFFSET) & FLAG_COMPLETED_XA) != 0;
     }
 
     boolean isXaPrepare() {
         return type() == XA_PREPARE_EVENT;
+    }
+
+    /** Whether this is MySQL's XA COMMIT ONE PHASE. Valid only if {@link #isXaPrepare}. */
+    boolean commitsInOnePhase() throws JobFailed {
+        return byteAt(HEADER_BYTES) != 0;
     }
 
     /** Returns the id shared by both halves of an XA transaction: a format (4 bytes), two lengths and two strings. */
@@ -240,6 +309,27 @@ final class BinlogEventHead {
                 : text(from, head.length - (endsWithChecksum() ? 4 : 0));
     }
 
+    /** Whether {@link #statement} may be only a part. */
+    boolean hasLongStatement() throws JobFailed {
+        return unreadBytes() > 0 || statement().length() == MAX_HEAD_BYTES;
+    }
+
+    /** Whether the statement has failed after it made changes. Valid only if {@link #isQuery}. */
+    boolean hasFailed() throws JobFailed {
+        return (byteAt(HEADER_BYTES + 9) | byteAt(HEADER_BYTES + 10)) != 0;
+    }
+
+    /** Returns an uncompressed query event with another statement. */
+    byte[] withStatement(String statement) throws JobFailed {
+        byte[] event = toEvent(QUERY_EVENT, (text(HEADER_BYTES, databaseNameEnd() + 1) + statement).getBytes(ISO_8859_1));
+        if (endsWithChecksum()) {
+            return event;
+        }
+        byte[] bare = Arrays.copyOf(event, event.length - 4);
+        ByteBuffer.wrap(bare).order(LITTLE_ENDIAN).putInt(9, bare.length);
+        return bare;
+    }
+
     private boolean endsWithChecksum() {
         int end = head.length - 4;
         return ByteBuffer.wrap(head).order(LITTLE_ENDIAN).getInt(end) == checksum(head, end);
@@ -254,7 +344,7 @@ final class BinlogEventHead {
     private String inflate(int from) throws JobFailed {
         try (Inflater inflater = new Inflater()) {
             inflater.setInput(text(from, head.length).getBytes(ISO_8859_1));
-            byte[] plain = new byte[(int) Math.min(MAX_HEAD_BYTES, 64 * size)];
+            byte[] plain = new byte[(int) Math.min(MAX_HEAD_BYTES, MAX_DEFLATE_RATIO * size)];
             return new String(plain, 0, inflater.inflate(plain), ISO_8859_1);
         } catch (DataFormatException e) {
             throw damagedLogError();

@@ -1,7 +1,9 @@
 package io.holdfast.agent.database;
 
+import java.util.Map;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
+import com.google.common.hash.Hashing;
 import com.google.common.io.ByteStreams;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
@@ -26,13 +28,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The binary logs of a local MariaDB server. One database's part is stored ({@link BinlogDatabaseFilter}), and decoded in a restore, which may
+ * The binary logs of a local MariaDB or MySQL server. One database's part is stored ({@link BinlogDatabaseFilter}), and decoded in a restore, which may
  * give it another name. A position is {@code FILE,OFFSET,FINGERPRINT}: the file's first bytes distinguish it from another server's file of that name.
  *
  * @param folder where the server writes them
  */
 record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
-    private static final String FILE_NAME_REGEX = "(\\w[\\w.-]{0,150})";
+    static final String FILE_NAME_REGEX = "(\\w[\\w.-]{0,150})";
     private static final Pattern DUMP_POSITION_PATTERN = Pattern.compile(
             "\n-- CHANGE MASTER TO MASTER_LOG_FILE='" + FILE_NAME_REGEX + "', MASTER_LOG_POS=(\\d{1,18});");
     private static final Pattern POSITION_PATTERN = Pattern.compile(FILE_NAME_REGEX + ",(\\d{1,18}),(\\p{XDigit}+)");
@@ -40,7 +42,12 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
     /** The magic number, then time, type and server of the first event. */
     private static final int FINGERPRINT_BYTES = 13;
 
-    private static final String MAGIC = "fe62696e";
+    static final String MAGIC = "fe62696e";
+
+    private static final int DIGEST_SPAN_BYTES = 4096;
+
+    /** The flags of the first event end here. They change when the file is closed. */
+    private static final int FIRST_STABLE_OFFSET = 23;
 
     /** Matches assignments of the original GTID, which a replayed transaction must not reuse: it is new to this server's log. */
     private static final Pattern GTID_ASSIGNMENT =
@@ -49,38 +56,101 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
     /** Returns the server's logs if they can be replayed; otherwise logs the reason to the job. */
     static Optional<MariaDbBinlogs> of(MariaDbClientRunner server, String database, JobMonitor monitor)
             throws IOException {
-        if (server.server().get("logs").filter("no"::equals).isPresent()) {
+        if (isSwitchedOff(server)) {
             return Optional.empty();
         }
-        String why = "they are kept only of a MariaDB server on this machine";
-        if (!server.isMySql() && server.server().get("host").isEmpty()) {
-            String[] settings = server.sql(
-                            monitor, "SELECT @@log_bin, @@binlog_format, @@encrypt_binlog, @@log_bin_basename")
-                    .split("\t", -1);
-            Path folder = Path.of(settings[3]).getParent();
-            if (!List.of(settings).subList(0, 3).equals(List.of("1", "ROW", "0"))) {
-                why = "that needs log_bin, binlog_format = ROW, and no encrypt_binlog";
-            } else if (folder == null || !Files.isReadable(folder)) {
-                why = "this agent cannot read " + folder;
-            } else {
-                Optional<String> problem = BinlogCoverageCheck.findProblem(server, database, monitor);
-                if (problem.isEmpty()) {
-                    return Optional.of(new MariaDbBinlogs(server, folder));
-                }
-                why = problem.get();
-            }
-        }
-        monitor.say("logs", "none are kept: " + why);
-        return Optional.empty();
+        Map<String, String> settings = BinlogCoverageCheck.settings(server, monitor);
+        Optional<String> problem = findProblem(server, settings, database, monitor);
+        problem.ifPresent(why -> monitor.say("logs", "none are kept: " + why));
+        return problem.isEmpty() ? Optional.of(new MariaDbBinlogs(server, folderOf(settings))) : Optional.empty();
     }
 
-    /** Parses the log position from the first bytes of a dump. */
-    String parsePosition(byte[] head) throws IOException {
+    /** @throws JobFailed with what to set, unless the logs can protect the database continuously */
+    static MariaDbBinlogs toFollow(MariaDbClientRunner server, String database, JobMonitor monitor) throws IOException {
+        Map<String, String> settings = BinlogCoverageCheck.settings(server, monitor);
+        Optional<String> problem = isSwitchedOff(server)
+                ? Optional.of("its binary log is not used. Remove 'logs = no' from " + server.server().file())
+                : findProblem(server, settings, database, monitor);
+        if (problem.isEmpty()) {
+            problem = BinlogCoverageCheck.findProblemToFollow(server, settings, database, monitor);
+        }
+        if (problem.isPresent()) {
+            throw new JobFailed("Database %s cannot be protected continuously: %s".formatted(database, problem.get()));
+        }
+        return new MariaDbBinlogs(server, folderOf(settings));
+    }
+
+    private static boolean isSwitchedOff(MariaDbClientRunner server) {
+        return server.server().get("logs").filter("no"::equals).isPresent();
+    }
+
+    private static Path folderOf(Map<String, String> settings) {
+        return Path.of(settings.getOrDefault("log_bin_basename", "")).resolveSibling("");
+    }
+
+    private static Optional<String> findProblem(MariaDbClientRunner server, Map<String, String> settings, String database, JobMonitor monitor)
+            throws IOException {
+        if (server.server().get("host").isPresent()) {
+            return Optional.of("the agent reads the binary log as files. Run it on the server's machine, with 'socket' instead of 'host' in "
+                    + server.server().file());
+        }
+        Path folder = folderOf(settings);
+        return BinlogCoverageCheck.findProblem(server, settings, database, monitor)
+                .or(() -> folder.isAbsolute() && Files.isReadable(folder)
+                        ? Optional.empty()
+                        : Optional.of("this agent cannot read %s. Run it as root, or in that folder's group".formatted(folder)));
+    }
+
+    /** Parses the log position from the first bytes of a MariaDB dump. */
+    BinlogPosition parsePosition(byte[] head) throws IOException {
         Matcher found = DUMP_POSITION_PATTERN.matcher(new String(head, ISO_8859_1));
         if (!found.find()) {
             throw new JobFailed("The dump does not record its binary log position");
         }
-        return found.group(1) + "," + found.group(2) + "," + fingerprint(found.group(1));
+        return positionAt(found.group(1), Long.parseLong(found.group(2)));
+    }
+
+    BinlogPosition positionAt(String name, long offset) throws IOException {
+        String fingerprint = fingerprint(name);
+        try (InputStream in = open(name, Math.min(offset, Math.max(FIRST_STABLE_OFFSET, offset - DIGEST_SPAN_BYTES)), offset)) {
+            return new BinlogPosition(name, offset, fingerprint, Hashing.sha256().hashBytes(in.readAllBytes()).toString().substring(0, 32));
+        }
+    }
+
+    /** Whether the server's file still has the history that led to a position. */
+    boolean has(BinlogPosition position) throws IOException {
+        try {
+            return positionAt(position.file(), position.offset()).equals(position);
+        } catch (JobFailed goneOrShorter) {
+            return false;
+        }
+    }
+
+    /** Returns a log and those after it, for a server that can no longer list them. */
+    List<BinlogSession.LogFile> filesOnDisk(String first) throws IOException {
+        int dot = first.lastIndexOf('.') + 1;
+        List<BinlogSession.LogFile> files = new ArrayList<>();
+        String name = first;
+        do {
+            files.add(new BinlogSession.LogFile(name, Files.size(folder.resolve(name))));
+            name = first.substring(0, dot) + "%06d".formatted(Long.parseLong(name.substring(dot)) + 1);
+        } while (Files.exists(folder.resolve(name)));
+        return files;
+    }
+
+    /** Opens the bytes between two offsets of a log. */
+    InputStream open(String name, long from, long to) throws IOException {
+        InputStream in = open(name);
+        try {
+            if (Files.size(folder.resolve(name)) < to) {
+                throw new JobFailed("the binary log " + name + " is shorter than its server says");
+            }
+            in.skipNBytes(from);
+            return new BufferedInputStream(ByteStreams.limit(in, to - from));
+        } catch (IOException e) {
+            in.close();
+            throw e;
+        }
     }
 
     private InputStream open(String name) throws IOException {
@@ -140,16 +210,11 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
     }
 
     /**
-     * Replays the changes after a dump into its copy. It runs as a user restricted to the copy, so a statement that names the
-     * original database fails.
+     * Replays the changes between two dumps into a copy of the first.
+     *
+     * @param loader a user restricted to the copy, so a statement that names the original database fails
      */
-    static void replay(
-            MariaDbClientRunner server,
-            MariaDbClientRunner loader,
-            StoredDump base,
-            String original,
-            String copy,
-            Instant until)
+    static void replay(MariaDbClientRunner loader, StoredDump base, String original, String copy, Instant until)
             throws IOException {
         JobMonitor monitor = base.monitor();
         Matcher from = POSITION_PATTERN.matcher(base.note(PitrLogs.POSITION_KEY).orElse(""));
@@ -174,23 +239,41 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
         if (scanned.isEmpty()) {
             monitor.say("logs", "they hold no change of this database between the earlier dump and " + until);
         }
-        server.sql(monitor, "GRANT SUPER, SET USER, BINLOG REPLAY ON *.* TO " + loader.tempAccount());
-        ExternalProgram decoder =
-                decoder(server).mayStopReading().and("--no-defaults", "--rewrite-db=" + original + "->" + copy);
         for (BinlogTimeFilter.Log log : scanned) {
             // MariaDB 10.11 filters events before renaming the database. The second pass serves
             // decoders that filter afterwards.
             for (String chosen : List.of(original, copy)) {
-                try (InputStream statements = decoder.and("--database=" + chosen, "-")
-                        .openOutput(monitor, log.filter(logs.open(log.name())))) {
-                    loader.client(copy).run(monitor, sanitizeForReplay(statements));
-                }
+                replay(loader, decoder(loader).mayStopReading(), log.filter(logs.open(log.name())), original, copy, List.of("--database=" + chosen), monitor);
             }
         }
     }
 
+    /** Like the other {@code replay}, for the bytes of a {@link ShippedBinlog}. */
+    static void replayShipped(MariaDbClientRunner loader, InputStream log, String original, String copy, JobMonitor monitor) throws IOException {
+        // An XA transaction is stored out of the order of its GTID.
+        replay(loader, decoder(loader), log, original, copy, List.of(loader.isMySql() ? "--skip-gtids" : "--loose-skip-gtid-strict-mode"), monitor);
+    }
+
+    private static void replay(MariaDbClientRunner loader, ExternalProgram decoder, InputStream log, String original, String copy, List<String> options, JobMonitor monitor)
+            throws IOException {
+        try (InputStream statements = decoder
+                .and("--no-defaults", "--rewrite-db=" + original + "->" + copy)
+                .and(options)
+                .and("-")
+                .openOutput(monitor, log)) {
+            loader.client(copy).run(monitor, sanitizeForReplay(statements));
+        }
+    }
+
+    /** The global privileges that a replay takes. */
+    static String replayPrivileges(MariaDbClientRunner server) {
+        return server.isMySql()
+                ? "SUPER /*!80018 , REPLICATION_APPLIER, SYSTEM_USER */ /*!80200 , SET_ANY_DEFINER, ALLOW_NONEXISTENT_DEFINER */"
+                : "SUPER, SET USER, BINLOG REPLAY";
+    }
+
     static ExternalProgram decoder(MariaDbClientRunner server) {
-        return server.server().program("mariadb-binlog", "nobody");
+        return server.server().program(server.isMySql() ? "mysqlbinlog" : "mariadb-binlog", "nobody");
     }
 
     private static InputStream sanitizeForReplay(InputStream decoded) {

@@ -24,7 +24,7 @@ import java.util.UUID;
 
 /**
  * The methods {@code mariadb://DATABASE} and {@code mysql://DATABASE}: an SQL dump of one database, its {@linkplain MariaDbAccountCatalog accounts} and, for MariaDB, its
- * {@link MariaDbBinlogs}.
+ * {@link MariaDbBinlogs}. A {@link BinlogShipper} protects either continuously.
  *
  * @param home the agent's folder
  */
@@ -68,6 +68,12 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     public Transfer source(Backup backup) {
         MariaDbLogsOnlyBackup fallback = new MariaDbLogsOnlyBackup();
         return fallback.wrap(StreamMethod.transfer(backup, dumper(backup.input(), Optional.of(fallback))));
+    }
+
+    @Override
+    public Transfer follow(Backup backup) {
+        String database = database(backup.input());
+        return StreamMethod.transfer(backup, dump -> BinlogShipper.ship(server(backup.input()), database, dump));
     }
 
     @Override
@@ -186,7 +192,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         ServerIdentity.of(server, monitor).noteIn(dump);
         dump.addNote("collation", server.collation(monitor, database));
         DatabaseSpaceCheck.note(dump, server.sql(monitor, database, SIZE_QUERY));
-        Optional<MariaDbBinlogs> logs = MariaDbBinlogs.of(server, database, monitor);
+        Optional<MariaDbBinlogs> logs = server.isMySql() ? Optional.empty() : MariaDbBinlogs.of(server, database, monitor);
         if (logs.isPresent()) {
             BinlogCoverageCheck.recordReplicaPosition(server, dump);
         }
@@ -196,7 +202,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                     database, "writers wait for the dump: table %s has no transactions".formatted(unsafe.getFirst()));
         }
         boolean lockTables = !unsafe.isEmpty();
-        String position = storeDump(
+        Optional<BinlogPosition> position = storeDump(
                 openDump(
                         server,
                         server.dumpCommand()
@@ -210,9 +216,10 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         if (logs.isEmpty()) {
             return;
         }
+        dump.addNote(BinlogPosition.NOTE_KEY, position.orElseThrow().text());
         PitrLogs.add(
                 dump,
-                position,
+                position.orElseThrow().withoutDigest(),
                 () -> server.sql(monitor, "SELECT UNIX_TIMESTAMP()"),
                 (from, into) -> logs.get().addLogsSince(database, from, into));
     }
@@ -246,11 +253,11 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
      *
      * @return the dump's binary log position
      */
-    private static String storeDump(InputStream statements, Optional<MariaDbBinlogs> logs, DumpWriter dump)
+    private static Optional<BinlogPosition> storeDump(InputStream statements, Optional<MariaDbBinlogs> logs, DumpWriter dump)
             throws IOException {
         try (InputStream in = new BufferedInputStream(statements)) {
             in.mark(HEAD_BYTES);
-            String position = logs.isEmpty() ? "" : logs.get().parsePosition(in.readNBytes(HEAD_BYTES));
+            Optional<BinlogPosition> position = logs.isEmpty() ? Optional.empty() : Optional.of(logs.get().parsePosition(in.readNBytes(HEAD_BYTES)));
             in.reset();
             dump.add(DUMP_FILE, MariaDbPacketLimit.measure(in, dump));
             return position;

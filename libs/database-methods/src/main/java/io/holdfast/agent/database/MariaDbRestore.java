@@ -82,7 +82,12 @@ final class MariaDbRestore {
         boolean renamed = !target.equals(original);
         MariaDbVisibilityCheck session = MariaDbVisibilityCheck.of(server, target, monitor);
         MariaDbPreflight preflight = new MariaDbPreflight(server, monitor);
-        preflight.requirePrivileges(session, List.of(stagingDatabase, target), until.isPresent());
+        Optional<ShippedBinlog> shipped = ShippedBinlog.of(dump);
+        boolean replaysLogs = shipped.map(log -> log.bytes() > 0).orElse(until.isPresent());
+        if (replaysLogs && shipped.isPresent()) {
+            shipped.get().requireReplayableOn(session, server);
+        }
+        preflight.requirePrivileges(session, List.of(stagingDatabase, target), replaysLogs);
         preflight.requireCollation(collation);
         if (renamed && output.has(MariaDbAccountRestore.TAKE_OVER_FLAG)) {
             throw JobFailed.refusal("A copy under another name gets no accounts; nothing was restored. Omit '%s'"
@@ -98,11 +103,11 @@ final class MariaDbRestore {
                         home.get(),
                         exists && !server.tables(monitor, target).isEmpty());
         String accountSummary = accounts.map(MariaDbAccountRestore::summary).orElse("");
-        MariaDbPacketLimit.raiseIfNeeded(server, base, base.size(MariaDbMethod.DUMP_FILE), until.isPresent(), undoLog);
+        MariaDbPacketLimit.raiseIfNeeded(server, base, base.size(MariaDbMethod.DUMP_FILE), replaysLogs, undoLog);
         List<String> hidden = MariaDbVisibilityCheck.hiddenKinds(base);
         NameListFormat.warn(monitor, "This backup may lack what its user could not see: %s", hidden);
         String summary = RestoreUndoLog.outcomeMessage(dump, exists, what)
-                + until.map(moment -> " as it was before " + moment).orElse("");
+                + until.map(moment -> " as it was before " + moment).orElse(shipped.isPresent() ? " with all of its binary log" : "");
         if (dump.dryRun()) {
             return summary + accountSummary;
         }
@@ -112,8 +117,8 @@ final class MariaDbRestore {
             accounts.get().create(undoLog);
         }
         List<MariaDbCodeDefinition> views = load(base, original);
-        if (until.isPresent()) {
-            views = replayLogs(base, original, until.get(), views);
+        if (replaysLogs) {
+            views = replayLogs(base, original, until, views);
         }
         List<MariaDbCodeDefinition> code = codeForTarget(views, renamed ? Change.DISABLE : Change.WAKE);
         String more = (renamed ? caveats.disabledEvents() + caveats.omitReferencesTo(original, code) : "")
@@ -194,7 +199,7 @@ final class MariaDbRestore {
 
     /** Replays the binary logs and returns the resulting views. */
     private List<MariaDbCodeDefinition> replayLogs(
-            StoredDump base, String original, Instant until, List<MariaDbCodeDefinition> dumped) throws IOException {
+            StoredDump base, String original, Optional<Instant> until, List<MariaDbCodeDefinition> dumped) throws IOException {
         try (RestoreUndoLog replayUndo = new RestoreUndoLog(dump)) {
             MariaDbClientRunner loader = server.asUser(replayUndo.temporaryName("guest"));
             replayUndo.onClose(
@@ -212,7 +217,13 @@ final class MariaDbRestore {
                         uncancellable -> server.sql(uncancellable, "REVOKE " + privilege + " FROM " + reader));
             }
             List<MariaDbCodeDefinition> before = stagedViews();
-            MariaDbBinlogs.replay(server, loader, base, original, stagingDatabase, until);
+            server.sql(monitor, "GRANT %s ON *.* TO %s".formatted(MariaDbBinlogs.replayPrivileges(server), loader.tempAccount()));
+            Optional<ShippedBinlog> shipped = ShippedBinlog.of(dump);
+            if (shipped.isPresent()) {
+                MariaDbBinlogs.replayShipped(loader, shipped.get().open(dump, until), original, stagingDatabase, monitor);
+            } else {
+                MariaDbBinlogs.replay(loader, base, original, stagingDatabase, until.orElseThrow());
+            }
             caveats.warnOfEventsAlteredInLogs();
             return viewsAfterLogs(dumped, before);
         }

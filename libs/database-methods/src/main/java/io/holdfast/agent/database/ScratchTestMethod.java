@@ -64,6 +64,11 @@ record ScratchTestMethod(StreamMethod method, Path home) implements StreamMethod
     }
 
     @Override
+    public Transfer follow(Backup backup) {
+        return method.follow(backup);
+    }
+
+    @Override
     public Transfer target(Restore restore) {
         Transfer real = method.target(restore); // also validates the order of a test
         if (!Flag.TEST.isIn(restore.output())) {

@@ -95,6 +95,15 @@ record ServerIdentity(String system, long timeline, String machine, String start
         return mayHaveRestarted || mayHaveFailedOver ? Likeness.UNKNOWN : Likeness.OTHER;
     }
 
+    static ServerIdentity of(StoredDump dump) {
+        return parse(dump.note(NOTE_KEY));
+    }
+
+    /** Whether a MariaDB or MySQL server is known not to be this one, even after a restart. */
+    boolean isOtherMachine(ServerIdentity now) {
+        return !machine.isEmpty() && !machine.equals(now.machine);
+    }
+
     private boolean isAnonymous() {
         return system.isEmpty() && machine.isEmpty();
     }
@@ -105,7 +114,7 @@ record ServerIdentity(String system, long timeline, String machine, String start
             return;
         }
         String confirm = "holdfast client confirm CLIENT --source SOURCE --always";
-        Likeness likeness = parse(dump.note(NOTE_KEY)).likeness(target.read());
+        Likeness likeness = of(dump).likeness(target.read());
         if (likeness == Likeness.SAME) {
             throw JobFailed.refusal(
                     "This is the very server that the backup was taken from, so it has the live data; nothing was written. If both machines are to share it: %s. Otherwise name this machine's server in %s"

@@ -1,5 +1,7 @@
 package io.holdfast.agent.stream;
 
+import java.util.function.Predicate;
+import io.holdfast.standard.CatalogRecord;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.piece.ChunkList;
 import io.holdfast.agent.piece.JobMonitor;
@@ -46,7 +48,7 @@ public final class DumpWriter {
 
     /** Finds the last dump of a source. */
     interface Earlier {
-        Optional<StoredDump> find(String source) throws IOException;
+        Optional<StoredDump> find(String source, Predicate<CatalogRecord> isWanted) throws IOException;
     }
 
     DumpWriter(Context context) {
@@ -170,7 +172,12 @@ public final class DumpWriter {
 
     /** Like {@link #previousDump}, for another source whose piece the job order names. */
     public Optional<StoredDump> latestDump(String source) throws IOException {
-        return context.earlier().find(source);
+        return context.earlier().find(source, _ -> true);
+    }
+
+    /** Like {@link #previousDump()}, among the continuous pieces or among the others. */
+    public Optional<StoredDump> previousDump(boolean isContinuous) throws IOException {
+        return context.earlier().find(context.source(), piece -> Continuous.isOf(piece) == isContinuous);
     }
 
     /** Adds a stored folder with all that is in it, by reference. */

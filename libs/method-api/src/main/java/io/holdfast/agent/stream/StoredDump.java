@@ -1,5 +1,9 @@
 package io.holdfast.agent.stream;
 
+import java.util.ArrayList;
+import com.google.common.collect.ImmutableList;
+import com.google.common.collect.Iterables;
+import com.google.common.collect.Iterators;
 import com.google.common.io.ByteStreams;
 import com.google.protobuf.ByteString;
 import io.holdfast.agent.method.Method;
@@ -471,6 +475,17 @@ public final class StoredDump {
         return new Content(name, file, first);
     }
 
+    /** Opens this folder's streams as one, in the order of their names. Small ones share their round trips. */
+    public InputStream openAll() throws JobFailed {
+        List<List<Reference>> contents = new ArrayList<>();
+        long size = 0;
+        for (String name : files.keySet()) {
+            contents.add(file(name).content());
+            size += size(name);
+        }
+        return new Content(new String(rootEntry.name(), StandardCharsets.UTF_8), Iterables.concat(contents), size, true);
+    }
+
     /** Opens a file returned by {@link #entries}. */
     InputStream open(String path, ManifestEntry file) throws JobFailed {
         monitor.countFile();
@@ -501,25 +516,28 @@ public final class StoredDump {
 
     private final class Content extends BlockInputStream {
         private final String name;
-        private final ManifestEntry file;
+        private final Iterator<Reference> unfetched;
         private final boolean countsProgress;
         private final long expectedBytes;
         private final Deque<byte[]> fetched = new ArrayDeque<>();
         private final Deque<Reference> chunks = new ArrayDeque<>();
-        private int nextChunkIndex;
         private long bytes;
 
         Content(String name, ManifestEntry file, boolean countsProgress) {
+            this(name, file.content(), file.dataBytes(), countsProgress);
+        }
+
+        Content(String name, Iterable<Reference> content, long expectedBytes, boolean countsProgress) {
             this.name = name;
-            this.file = file;
+            this.unfetched = content.iterator();
             this.countsProgress = countsProgress;
-            this.expectedBytes = file.dataBytes();
+            this.expectedBytes = expectedBytes;
         }
 
         @Override
         protected byte[] nextBlock() throws IOException {
             monitor.checkCancelled();
-            if (fetched.isEmpty() && nextChunkIndex < file.content().size()) {
+            if (fetched.isEmpty()) {
                 fetch();
             }
             byte[] chunk = fetched.isEmpty() ? null : piece.chunk(chunks.remove(), fetched.remove());
@@ -536,15 +554,15 @@ public final class StoredDump {
         }
 
         private void fetch() throws IOException {
-            int end = Math.min(nextChunkIndex + CHUNKS_PER_READ, file.content().size());
             try {
-                List<Reference> some = List.copyOf(file.content().subList(nextChunkIndex, end));
-                fetched.addAll(piece.frames(some));
-                chunks.addAll(some);
+                List<Reference> some = ImmutableList.copyOf(Iterators.limit(unfetched, CHUNKS_PER_READ));
+                if (!some.isEmpty()) {
+                    fetched.addAll(piece.frames(some));
+                    chunks.addAll(some);
+                }
             } catch (UncheckedIOException e) {
                 throw Objects.requireNonNull(e.getCause());
             }
-            nextChunkIndex = end;
         }
     }
 

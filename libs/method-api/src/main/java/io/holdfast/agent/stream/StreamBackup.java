@@ -1,5 +1,7 @@
 package io.holdfast.agent.stream;
 
+import java.util.function.Predicate;
+import io.holdfast.standard.CatalogRecord;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.method.MethodRegistry;
@@ -236,7 +238,7 @@ public final class StreamBackup {
             String source, String name, PieceWriter writer, PieceWriter.Lane lane, JobStorage storage)
             throws IOException {
         int seconds = backup.order().getRunSeconds();
-        DumpWriter.Earlier earlier = wanted -> findPreviousDump(wanted, storage, writer.monitor());
+        DumpWriter.Earlier earlier = (wanted, isWanted) -> findPreviousDump(wanted, isWanted, storage, writer.monitor());
         DumpWriter dump = new DumpWriter(new DumpWriter.Context(writer, lane, backup, source, earlier));
         writer.monitor().allowSilence(seconds > 0 ? Duration.ofSeconds(seconds) : BackupRules.RUN_LIMIT);
         writer.monitor().omissions().setBaseFolder(name.isEmpty() ? "" : Source.path(source));
@@ -254,7 +256,7 @@ public final class StreamBackup {
         }
     }
 
-    private Optional<StoredDump> findPreviousDump(String source, JobStorage storage, JobMonitor monitor)
+    private Optional<StoredDump> findPreviousDump(String source, Predicate<CatalogRecord> isWanted, JobStorage storage, JobMonitor monitor)
             throws IOException {
         if (passes > 1) {
             monitor.warn("The storage lacks chunks, so " + source + " builds on no earlier backup");
@@ -271,7 +273,7 @@ public final class StreamBackup {
                     // has left
                 }
                 String root = piece.header().record().dataPiece();
-                if (root.equals(source) || root.equals("/")) {
+                if ((root.equals(source) || root.equals("/")) && isWanted.test(piece.header().record())) {
                     Optional<StoredDump> found = StoredDump.find(
                             piece,
                             root.equals("/") ? Source.path(source) : "",

@@ -1,0 +1,98 @@
+package io.holdfast.agent.database;
+
+import io.holdfast.agent.database.BinlogScanner.Transaction;
+import io.holdfast.agent.stream.BlockInputStream;
+import java.io.EOFException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.HexFormat;
+import java.util.Iterator;
+import java.util.List;
+
+/**
+ * The bytes that a continuous piece stores of some transactions: only the database's own events, and never as XA. Whenever they come
+ * from another file, its first event precedes them, which says how to read them.
+ */
+final class BinlogExtract extends BlockInputStream {
+    private static final int BLOCK_BYTES = 1 << 16;
+
+    private final MariaDbBinlogs logs;
+    private final BinlogDatabaseMatcher matcher;
+    private final Iterator<Transaction> transactions;
+    private InputStream current = InputStream.nullInputStream();
+    private String describedFile;
+    private boolean needsMagic;
+
+    /**
+     * @param describedFile the file of the last transaction stored; empty if that is unknown
+     * @param isFirst whether these bytes begin the stored log
+     */
+    BinlogExtract(MariaDbBinlogs logs, BinlogDatabaseMatcher matcher, List<Transaction> transactions, String describedFile, boolean isFirst) {
+        this.logs = logs;
+        this.matcher = matcher;
+        this.transactions = transactions.iterator();
+        this.describedFile = describedFile;
+        this.needsMagic = isFirst;
+    }
+
+    @Override
+    protected byte[] nextBlock() throws IOException {
+        if (needsMagic) {
+            needsMagic = false;
+            return HexFormat.of().parseHex(MariaDbBinlogs.MAGIC);
+        }
+        byte[] block = current.readNBytes(BLOCK_BYTES);
+        if (block.length > 0 || !transactions.hasNext()) {
+            return block;
+        }
+        Transaction next = transactions.next();
+        current.close();
+        try (InputStream first = open(next)) {
+            BinlogDatabaseFilter filter = new BinlogDatabaseFilter(matcher, first);
+            current = new Plain(filter.filter(open(next)), filter.size(), next.second());
+        }
+        current.skipNBytes(BinlogEventHead.FIRST_EVENT_OFFSET);
+        if (next.file().equals(describedFile)) {
+            return current.readNBytes(BLOCK_BYTES);
+        }
+        describedFile = next.file();
+        try (InputStream in = logs.open(next.file(), BinlogEventHead.FIRST_EVENT_OFFSET, next.from())) {
+            return BinlogEventHead.read(in).orElseThrow(EOFException::new).asNotInUse();
+        }
+    }
+
+    /** The filters expect a whole log, and take the bytes before the transaction for its magic number. */
+    private InputStream open(Transaction transaction) throws IOException {
+        return logs.open(transaction.file(), transaction.from() - BinlogEventHead.FIRST_EVENT_OFFSET, transaction.to());
+    }
+
+    @Override
+    public void close() throws IOException {
+        current.close();
+    }
+
+    private static final class Plain extends BinlogEditingStream {
+        private final long second;
+
+        Plain(InputStream in, long end, long second) {
+            super(in, end);
+            this.second = second;
+        }
+
+        @Override
+        byte[] edit(BinlogEventHead event) throws IOException {
+            if (event.beginsTransaction()) {
+                event.setEpochSeconds(second);
+                return event.beginsXa() ? replace(event, event.asPlainBegin()) : keep(event);
+            }
+            String statement = event.statement();
+            if (statement.startsWith("XA START ")) {
+                return replace(event, event.withStatement("BEGIN"));
+            }
+            if (event.isBlanked() || statement.startsWith("XA END ")) {
+                return replace(event, END);
+            }
+            return event.isXaPrepare() ? replace(event, event.asCommit()) : keep(event);
+        }
+    }
+}

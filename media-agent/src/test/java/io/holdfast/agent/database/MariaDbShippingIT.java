@@ -1,0 +1,83 @@
+package io.holdfast.agent.database;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.holdfast.agent.database.ClientMachine.Backup;
+import java.io.IOException;
+import java.util.List;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+
+/** Continuous protection of a real MariaDB. */
+class MariaDbShippingIT extends BinlogShippingContract {
+    @BeforeAll
+    static void start() throws IOException {
+        startMariaDb("--pid-file=pid");
+    }
+
+    @Override
+    String method() {
+        return "mariadb";
+    }
+
+    @Override
+    String programs() {
+        return "/usr/bin";
+    }
+
+    @Override
+    String reset() {
+        return "RESET MASTER";
+    }
+
+    @Override
+    void startAgain(String options) throws IOException {
+        runMariaDb("--pid-file=pid " + options);
+    }
+
+    @Test
+    void anotherHistoryAtTheSamePositionNeedsANewDump() throws Exception {
+        String db = database();
+        Backup dump = dump(db);
+        // Changing the log stands for a snapshot of the machine that has gone another way.
+        String log = "maria/" + sql("", "SHOW MASTER STATUS").split("\t", -1)[0];
+        insert(db, "ours");
+        Backup job = follow(db, dump).complete();
+        client.sh("printf them | dd of=%1$s bs=1 conv=notrunc status=none seek=$(grep -abo ours %1$s | tail -1 | cut -d: -f1)".formatted(log));
+
+        assertAsksForDump(follow(db, dump, job), "does not continue what is stored");
+    }
+
+    @Test
+    void anIncidentEndsTheLog() throws Exception {
+        String db = database();
+        sql(db, "CREATE TABLE m (v LONGTEXT) ENGINE MyISAM");
+        Backup job = follow(db, List.of(() -> {
+            sql("", "SET GLOBAL max_binlog_stmt_cache_size = 4096, GLOBAL binlog_stmt_cache_size = 4096");
+            client.sh("mariadb --no-defaults -S maria.sock %s -e \"INSERT INTO m SELECT REPEAT('x', 9000) FROM seq_1_to_9\" || true".formatted(db));
+            sql("", "SET GLOBAL max_binlog_stmt_cache_size = DEFAULT, GLOBAL binlog_stmt_cache_size = DEFAULT");
+        }), dump(db));
+
+        assertEndsEarly(job, "incident");
+    }
+
+    @Test
+    void replicationThatIsNotLoggedEndsTheLog() throws Exception {
+        String db = database();
+        assertEndsEarly(
+                follow(db, List.of(() -> sql("", "SET GLOBAL gtid_slave_pos = CONCAT(@@gtid_binlog_pos, ',7-2-100')")), dump(db)),
+                "log_slave_updates");
+    }
+
+    @Test
+    void compressedEventsAreReplayed() throws Exception {
+        String db = database();
+        Backup dump = dump(db);
+        sql(db, """
+                SET GLOBAL log_bin_compress_min_len = 10, GLOBAL log_bin_compress = ON;
+                ALTER TABLE t ADD n INT; INSERT INTO t (v) VALUES (REPEAT('zip', 99)); SET GLOBAL log_bin_compress = OFF\
+                """);
+
+        assertThat(rows(follow(db, dump).complete(), "")).isEqualTo("dumped,zipzipzipzip");
+    }
+}
