@@ -1,16 +1,5 @@
 package io.holdfast.agent.database;
 
-import io.holdfast.agent.proto.v1.Progress;
-import io.holdfast.transport.wire.WireCodec;
-import io.holdfast.agent.proto.v1.Outcome;
-import io.holdfast.transport.auth.JobTickets;
-import io.holdfast.agent.proto.v1.JobOrder;
-import io.holdfast.standard.Uuid7;
-import io.holdfast.common.Waits;
-import io.holdfast.agent.proto.v1.JobEvent;
-import io.holdfast.agent.proto.v1.LogLine;
-import io.holdfast.standard.Continuous;
-import io.holdfast.agent.service.AgentFixture;
 import static io.holdfast.agent.database.ClientMachine.complete;
 import static io.holdfast.agent.database.ClientMachine.failed;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -18,6 +7,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.common.collect.Iterators;
 import com.google.protobuf.ByteString;
 import io.holdfast.agent.database.ClientMachine.Backup;
+import io.holdfast.agent.proto.v1.JobEvent;
+import io.holdfast.agent.proto.v1.JobOrder;
+import io.holdfast.agent.proto.v1.LogLine;
+import io.holdfast.agent.proto.v1.Outcome;
+import io.holdfast.agent.proto.v1.Progress;
+import io.holdfast.agent.service.AgentFixture;
+import io.holdfast.common.Waits;
+import io.holdfast.standard.Continuous;
+import io.holdfast.standard.Uuid7;
+import io.holdfast.transport.auth.JobTickets;
+import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -49,11 +49,14 @@ abstract class BinlogShippingContract extends DatabaseServers {
     }
 
     String sql(String database, String statements) throws IOException {
-        return client.sh("%s/%s --no-defaults -S maria.sock -BN %s <<'END'\n%s\nEND".formatted(programs(), method(), database, statements));
+        return client.sh("%s/%s --no-defaults -S maria.sock -BN %s <<'END'\n%s\nEND"
+                .formatted(programs(), method(), database, statements));
     }
 
     static void stopServer(String signal) throws IOException {
-        client.sh("pid=$(cat maria/pid); kill -%s $pid; while grep -qs '^State:.[^Z]' /proc/$pid/task/*/status; do sleep 0.1; done".formatted(signal));
+        client.sh(
+                "pid=$(cat maria/pid); kill -%s $pid; while grep -qs '^State:.[^Z]' /proc/$pid/task/*/status; do sleep 0.1; done"
+                        .formatted(signal));
     }
 
     String source(String database) {
@@ -63,7 +66,10 @@ abstract class BinlogShippingContract extends DatabaseServers {
     /** Creates a database whose table {@code t} has the row {@code dumped}. */
     String database() throws IOException {
         String name = "crm" + ++names;
-        sql("", "CREATE DATABASE %1$s; USE %1$s; CREATE TABLE t (id INT PRIMARY KEY AUTO_INCREMENT, v LONGTEXT); INSERT INTO t (v) VALUES ('dumped')".formatted(name));
+        sql(
+                "",
+                "CREATE DATABASE %1$s; USE %1$s; CREATE TABLE t (id INT PRIMARY KEY AUTO_INCREMENT, v LONGTEXT); INSERT INTO t (v) VALUES ('dumped')"
+                        .formatted(name));
         return name;
     }
 
@@ -72,9 +78,14 @@ abstract class BinlogShippingContract extends DatabaseServers {
     }
 
     Backup dump(String... databases) {
-        JobOrder.Builder order = client.order(Stream.of(databases).map(this::source).toArray(String[]::new));
+        return tryDump(databases).complete();
+    }
+
+    Backup tryDump(String... databases) {
+        JobOrder.Builder order =
+                client.order(Stream.of(databases).map(this::source).toArray(String[]::new));
         order.getBackupBuilder().setEveryMoment(true);
-        return new Backup(order.build(), client.fixture.run(order.build())).complete();
+        return new Backup(order.build(), client.fixture.run(order.build()));
     }
 
     Backup follow(String database, Backup... earlier) {
@@ -84,7 +95,8 @@ abstract class BinlogShippingContract extends DatabaseServers {
     /** A job that runs a step after each checkpoint, and is asked to finish after the last step. */
     Backup follow(String database, List<Step> steps, Backup... earlier) {
         JobOrder.Builder order = client.order(source(database));
-        ByteString pieces = ByteString.copyFrom(Stream.of(earlier).map(one -> one.outcome().getPieceHeader()).toList());
+        ByteString pieces = ByteString.copyFrom(
+                Stream.of(earlier).map(one -> one.outcome().getPieceHeader()).toList());
         order.getBackupBuilder()
                 .setPiece(WireCodec.bytes(Uuid7.of(Instant.now().toEpochMilli(), new Random())))
                 .setLevel(Continuous.ORDER_LEVEL)
@@ -93,7 +105,9 @@ abstract class BinlogShippingContract extends DatabaseServers {
                 .getFieldsBuilder()
                 .setType(method() + "/log");
         order.setTicket(JobTickets.sign(
-                JobTickets.parseUnverified(client.fixture.ticket(order, client.fixture.storageTls)).toBuilder().setPieces(pieces).build(),
+                JobTickets.parseUnverified(client.fixture.ticket(order, client.fixture.storageTls)).toBuilder()
+                        .setPieces(pieces)
+                        .build(),
                 client.fixture.nodeTls));
         List<ByteString> checkpoints = new ArrayList<>(List.of(ByteString.EMPTY));
         Iterator<Step> left = steps.iterator();
@@ -123,6 +137,10 @@ abstract class BinlogShippingContract extends DatabaseServers {
         return sql(copy, "SELECT GROUP_CONCAT(LEFT(v, 12) ORDER BY id) FROM t");
     }
 
+    static String lastCopy() {
+        return "copy" + names;
+    }
+
     static void assertAsksForDump(Backup job, String why) {
         assertThat(failed(job.run())).contains(why);
         assertThat(job.outcome().getTotals().getNeedsBaseBackup()).isTrue();
@@ -134,7 +152,9 @@ abstract class BinlogShippingContract extends DatabaseServers {
     }
 
     static void assertEndsEarly(Backup job, String why) {
-        assertThat(job.outcome().getState()).as(job.outcome().getMessage()).isEqualTo(Outcome.State.COMPLETED_WITH_WARNINGS);
+        assertThat(job.outcome().getState())
+                .as(job.outcome().getMessage())
+                .isEqualTo(Outcome.State.COMPLETED_WITH_WARNINGS);
         assertThat(job.run().logOf(LogLine.Level.WARNING).toString()).contains(why);
     }
 
@@ -144,29 +164,42 @@ abstract class BinlogShippingContract extends DatabaseServers {
         Backup dump = dump(db, database());
         insert(db, "before");
         List<Instant> moments = new ArrayList<>();
-        Backup first = follow(db, List.of(() -> {
-            sql(db, "INSERT INTO t (v) VALUES ('one'); FLUSH LOGS; ALTER TABLE t ADD n DECIMAL(3, 1) DEFAULT 0.5 COMMENT 'a.b'; FLUSH PRIVILEGES; ANALYZE TABLE " + db + ".t");
-            moments.add(moment());
-            insert(db, "two");
-        }), dump).complete();
+        Backup first = follow(
+                        db,
+                        List.of(() -> {
+                            sql(
+                                    db,
+                                    "INSERT INTO t (v) VALUES ('one'); FLUSH LOGS; ALTER TABLE t ADD n DECIMAL(3, 1) DEFAULT 0.5 COMMENT 'a.b'; FLUSH PRIVILEGES; ANALYZE TABLE "
+                                            + db + ".t");
+                            moments.add(moment());
+                            insert(db, "two");
+                        }),
+                        dump)
+                .complete();
         sql(db, """
                 SET GLOBAL binlog_checksum = NONE; INSERT INTO t (v) VALUES (REPEAT('big', 1000000)); SET GLOBAL binlog_checksum = CRC32;
                 CREATE TABLE seen AS SELECT id FROM t; CREATE VIEW w AS SELECT COUNT(*) n FROM seen;
                 CREATE TRIGGER sees AFTER INSERT ON t FOR EACH ROW INSERT INTO seen VALUES (NEW.id);
+                CREATE FUNCTION twice(x INT) RETURNS INT DETERMINISTIC RETURN 2 * x; CREATE EVENT e ON SCHEDULE EVERY 1 DAY STARTS '2037-01-01' DO DO 1;
                 CREATE TABLE child (id INT, j JSON, FOREIGN KEY (id) REFERENCES t (id) ON DELETE CASCADE); INSERT INTO child VALUES (1, '[1]'), (2, '[2]');
                 /*!80000 SET binlog_row_value_options = PARTIAL_JSON */; UPDATE child SET j = JSON_SET(j, '$[0]', 7);
                 DELETE FROM t WHERE id = 2; INSERT INTO t (v) VALUES ('three')\
                 """);
         Backup second = follow(db, first, dump).complete();
-        String all = "SELECT id, MD5(v), n FROM t; SELECT * FROM w; SELECT * FROM child";
+        String all = "SELECT id, CRC32(v), n FROM t; SELECT twice(n) FROM w; SELECT * FROM child";
 
         assertThat(rows(first, "")).isEqualTo("dumped,before,one,two");
         assertThat(rows(second, "?until:" + moments.getFirst())).isEqualTo("dumped,before,one");
         assertThat(rows(second, "")).isEqualTo("dumped,one,two,bigbigbigbig,three");
-        assertThat(sql("copy" + names, all)).isEqualTo(sql(db, all));
-        assertThat(failed(client.restore(second, source("late") + "?until:" + Instant.now().plusSeconds(9)))).contains("covers the time from");
-        assertThat(complete(client.restore(second, source("dry"), order -> order.setDryRun(true))).getMessage()).contains("with all of its binary log");
-        assertThat(complete(client.restore(second, source(db) + "?test")).getMessage()).contains("was loaded into a scratch server");
+        assertThat(sql(lastCopy(), all)).isEqualTo(sql(db, all));
+        assertThat(failed(client.restore(
+                        second, source("late") + "?until:" + Instant.now().plusSeconds(9))))
+                .contains("covers the time from");
+        assertThat(complete(client.restore(second, source("dry"), order -> order.setDryRun(true)))
+                        .getMessage())
+                .contains("with all of its binary log");
+        assertThat(complete(client.restore(second, source(db) + "?test")).getMessage())
+                .contains("was loaded into a scratch server");
         assertThat(sql("", "SHOW DATABASES; SELECT user FROM mysql.user")).doesNotContain("holdfast", "dry");
 
         // Without the dump's own piece, and then with a newer dump.
@@ -183,7 +216,11 @@ abstract class BinlogShippingContract extends DatabaseServers {
         String db = database();
         Backup job = follow(db, List.of(() -> {}, () -> {}, () -> {}), dump(db)).complete();
 
-        List<Long> covered = job.run().progress.stream().map(Progress::getCoveredSecond).filter(second -> second > 0).distinct().toList();
+        List<Long> covered = job.run().progress.stream()
+                .map(Progress::getCoveredSecond)
+                .filter(second -> second > 0)
+                .distinct()
+                .toList();
         assertThat(covered.get(1) % 3).isZero();
         assertThat(covered.get(2)).isEqualTo(covered.get(1) + 3);
         assertThat(rows(job, "")).isEqualTo("dumped");
@@ -193,10 +230,14 @@ abstract class BinlogShippingContract extends DatabaseServers {
     void aSlowStatementCountsWhenItIsCommitted() throws Exception {
         String db = database();
         List<Instant> moments = new ArrayList<>();
-        Backup job = follow(db, List.of(() -> {
-            moments.add(Instant.ofEpochSecond((Instant.now().getEpochSecond() / 3 + 1) * 3));
-            sql(db, "INSERT INTO t (v) VALUES (CONCAT('slow', SLEEP(3.5)))");
-        }), dump(db)).complete();
+        Backup job = follow(
+                        db,
+                        List.of(() -> {
+                            moments.add(Instant.ofEpochSecond((Instant.now().getEpochSecond() / 3 + 1) * 3));
+                            sql(db, "INSERT INTO t (v) VALUES (CONCAT('slow', SLEEP(3.5)))");
+                        }),
+                        dump(db))
+                .complete();
 
         assertThat(rows(job, "?until:" + moments.getFirst())).isEqualTo("dumped");
         assertThat(rows(job, "")).isEqualTo("dumped,slow0");
@@ -208,11 +249,14 @@ abstract class BinlogShippingContract extends DatabaseServers {
             String db = database();
             sql(db, "CREATE TABLE " + table + "; CREATE TABLE keyless (x INT)");
             Backup dump;
-            try (var _ = client.meanwhile("yes 'INSERT INTO keyless VALUES (1);' | head -200 | %s/%s --no-defaults -S maria.sock %s".formatted(programs(), method(), db))) {
+            try (var _ = client.meanwhile(
+                    "yes 'INSERT INTO keyless VALUES (1);' | head -200 | %s/%s --no-defaults -S maria.sock %s"
+                            .formatted(programs(), method(), db))) {
                 dump = dump(db);
             }
             assertThat(rows(follow(db, dump).complete(), "")).isEqualTo("dumped");
-            assertThat(sql("copy" + names, "SELECT COUNT(*) FROM keyless")).isEqualTo(sql(db, "SELECT COUNT(*) FROM keyless"));
+            assertThat(sql(lastCopy(), "SELECT COUNT(*) FROM keyless"))
+                    .isEqualTo(sql(db, "SELECT COUNT(*) FROM keyless"));
         }
     }
 
@@ -232,7 +276,8 @@ abstract class BinlogShippingContract extends DatabaseServers {
         Backup job = follow(db, dump).complete();
 
         complete(client.restore(job, client.dir.resolve(db).toString()));
-        assertThat(client.sh("cat %s/binlog/*/*/* | %s/%s --no-defaults -vv -".formatted(db, programs(), method().equals("mysql") ? "mysqlbinlog" : "mariadb-binlog")))
+        assertThat(client.sh("cat %s/binlog/*/*/* | %s/%s --no-defaults -vv -"
+                        .formatted(db, programs(), method().equals("mysql") ? "mysqlbinlog" : "mariadb-binlog")))
                 .contains("own++")
                 .doesNotContain("wage");
         assertThat(client.sh("grep -rl wage %s || true".formatted(db))).isEmpty();
@@ -240,7 +285,9 @@ abstract class BinlogShippingContract extends DatabaseServers {
     }
 
     private void prepare(String database, String name) throws IOException {
-        sql(database, "XA START '%1$s'; INSERT INTO t (v) VALUES ('%1$s'); XA END '%1$s'; XA PREPARE '%1$s'".formatted(name));
+        sql(
+                database,
+                "XA START '%1$s'; INSERT INTO t (v) VALUES ('%1$s'); XA END '%1$s'; XA PREPARE '%1$s'".formatted(name));
     }
 
     @Test
@@ -253,7 +300,9 @@ abstract class BinlogShippingContract extends DatabaseServers {
         for (String name : List.of("across", "undone", "open")) {
             prepare(db, name);
         }
-        sql(db, "XA COMMIT 'old'; XA START 'x'; INSERT INTO t (v) VALUES ('phase'); XA END 'x'; XA COMMIT 'x' ONE PHASE");
+        sql(
+                db,
+                "XA COMMIT 'old'; XA START 'x'; INSERT INTO t (v) VALUES ('phase'); XA END 'x'; XA COMMIT 'x' ONE PHASE");
         Backup first = follow(db, dump).complete();
         Instant moment = moment();
         sql("", "XA COMMIT 'across'; XA ROLLBACK 'undone'; XA COMMIT 'foreign'");
@@ -265,12 +314,13 @@ abstract class BinlogShippingContract extends DatabaseServers {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {
-        "USE mysql; TRUNCATE `$DB` . t",
-        "USE $DB; ALTER TABLE $DB.t ADD x INT",
-        "DROP DATABASE $DB",
-        "USE $DB; SET binlog_format = STATEMENT; DELETE FROM t"
-    })
+    @ValueSource(
+            strings = {
+                "USE mysql; TRUNCATE `$DB` . t",
+                "USE $DB; ALTER TABLE $DB.t ADD x INT",
+                "DROP DATABASE $DB",
+                "USE $DB; SET binlog_format = STATEMENT; DELETE FROM t"
+            })
     void theLogEndsBeforeAStatementThatCannotBeReplayed(String statement) throws Exception {
         String db = database();
         Backup dump = dump(db);
@@ -293,16 +343,22 @@ abstract class BinlogShippingContract extends DatabaseServers {
         insert(db, "kept");
         Backup first = follow(db, dump).complete();
         assertThat(rows(first, "")).isEqualTo("dumped,kept");
+        requireThatAPlanSparesItsServer(first, source(db));
         insert(db, "replaced");
-        Backup second = follow(db, List.of(() -> complete(client.restore(first, source(db), ClientMachine::overwrite))), dump, first);
+        List<UndoableRestore> restores = new ArrayList<>();
+        Backup second =
+                follow(db, List.of(() -> restores.add(UndoableRestore.of(client, first, source(db)))), dump, first);
 
         assertEndsEarly(second, "RENAME");
         assertThat(sql(db, "SELECT GROUP_CONCAT(v) FROM t")).isEqualTo("dumped,kept");
         follow(db, second, dump(db)).complete();
+        restores.getFirst().undo();
+        assertThat(sql(db, "SELECT GROUP_CONCAT(v) FROM t")).isEqualTo("dumped,kept,replaced");
 
         sql("", "DROP USER app; DROP DATABASE " + db);
         complete(client.restore(second, source(db)));
-        assertThat(sql(db, "SELECT GROUP_CONCAT(v) FROM t; SHOW GRANTS FOR app")).contains("dumped,kept,replaced", "GRANT SELECT");
+        assertThat(sql(db, "SELECT GROUP_CONCAT(v) FROM t; SHOW GRANTS FOR app"))
+                .contains("dumped,kept,replaced", "GRANT SELECT");
     }
 
     @Test
@@ -310,9 +366,15 @@ abstract class BinlogShippingContract extends DatabaseServers {
         String db = database();
         Backup dump = dump(db);
         Backup job = follow(db, dump).complete();
-        String newest = sql("", "FLUSH LOGS; SHOW BINARY LOGS").lines().toList().getLast().split("\t", -1)[0];
+        String newest = sql("", "FLUSH LOGS; SHOW BINARY LOGS")
+                .lines()
+                .toList()
+                .getLast()
+                .split("\t", -1)[0];
         // MariaDB keeps a log until its transactions are durable.
-        Waits.await().until(() -> sql("", "PURGE BINARY LOGS TO '" + newest + "'; SHOW BINARY LOGS").startsWith(newest));
+        Waits.await()
+                .until(() -> sql("", "PURGE BINARY LOGS TO '" + newest + "'; SHOW BINARY LOGS")
+                        .startsWith(newest));
         assertAsksForDump(follow(db, dump, job), "purged or reset");
 
         Backup newer = dump(db);
@@ -326,18 +388,25 @@ abstract class BinlogShippingContract extends DatabaseServers {
     void aCleanRestartIsFollowedAndACrashIsNot() throws Exception {
         String db = database();
         Backup dump = dump(db);
-        Backup stopped = follow(db, List.of(() -> {
-            insert(db, "last");
-            stopServer("TERM");
-        }), dump);
+        Backup stopped = follow(
+                db,
+                List.of(() -> {
+                    insert(db, "last");
+                    stopServer("TERM");
+                }),
+                dump);
         startAgain("");
         assertEndsEarly(stopped, "ends early");
         assertThat(rows(stopped, "")).isEqualTo("dumped,last");
 
-        Backup crashed = follow(db, List.of(() -> {
-            insert(db, "crash");
-            stopServer("KILL");
-        }), dump, stopped);
+        Backup crashed = follow(
+                db,
+                List.of(() -> {
+                    insert(db, "crash");
+                    stopServer("KILL");
+                }),
+                dump,
+                stopped);
         startAgain("");
         assertThat(rows(crashed, "")).isEqualTo("dumped,last,crash");
         assertAsksForDump(follow(db, dump, crashed), "crashed");
@@ -366,7 +435,10 @@ abstract class BinlogShippingContract extends DatabaseServers {
     @Test
     void whatTheLogWouldMissIsRefused() throws Exception {
         String db = database();
-        sql(database(), "CREATE TABLE %s.child (id INT, FOREIGN KEY (id) REFERENCES crm%d.t (id) ON DELETE CASCADE)".formatted(db, names));
+        sql(
+                database(),
+                "CREATE TABLE %s.child (id INT, FOREIGN KEY (id) REFERENCES crm%d.t (id) ON DELETE CASCADE)"
+                        .formatted(db, names));
         assertAsksForNoDump(follow(db), "child cascades");
 
         sql("", "CREATE USER weak@localhost; GRANT ALL ON %s.* TO weak@localhost".formatted(db));

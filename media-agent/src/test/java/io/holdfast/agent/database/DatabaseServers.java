@@ -20,7 +20,8 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(600)
 abstract class DatabaseServers {
     static final String PG = "PATH=$(ls -d /usr/lib/postgresql/*/bin | tail -1):$PATH; runuser -u postgres -- ";
-    private static final String SMALL_MARIADB = "--no-defaults --user=mysql --innodb-log-file-size=16M --innodb-flush-log-at-trx-commit=0";
+    private static final String SMALL_MARIADB =
+            "--no-defaults --user=mysql --innodb-log-file-size=16M --innodb-flush-log-at-trx-commit=0";
 
     static ClientMachine client;
     static int port;

@@ -1,5 +1,6 @@
 package io.holdfast.agent.database;
 
+import static io.holdfast.agent.database.ClientMachine.complete;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.agent.database.ClientMachine.Backup;
@@ -43,7 +44,9 @@ class MariaDbShippingIT extends BinlogShippingContract {
         String log = "maria/" + sql("", "SHOW MASTER STATUS").split("\t", -1)[0];
         insert(db, "ours");
         Backup job = follow(db, dump).complete();
-        client.sh("printf them | dd of=%1$s bs=1 conv=notrunc status=none seek=$(grep -abo ours %1$s | tail -1 | cut -d: -f1)".formatted(log));
+        client.sh(
+                "printf them | dd of=%1$s bs=1 conv=notrunc status=none seek=$(grep -abo ours %1$s | tail -1 | cut -d: -f1)"
+                        .formatted(log));
 
         assertAsksForDump(follow(db, dump, job), "does not continue what is stored");
     }
@@ -52,11 +55,16 @@ class MariaDbShippingIT extends BinlogShippingContract {
     void anIncidentEndsTheLog() throws Exception {
         String db = database();
         sql(db, "CREATE TABLE m (v LONGTEXT) ENGINE MyISAM");
-        Backup job = follow(db, List.of(() -> {
-            sql("", "SET GLOBAL max_binlog_stmt_cache_size = 4096, GLOBAL binlog_stmt_cache_size = 4096");
-            client.sh("mariadb --no-defaults -S maria.sock %s -e \"INSERT INTO m SELECT REPEAT('x', 9000) FROM seq_1_to_9\" || true".formatted(db));
-            sql("", "SET GLOBAL max_binlog_stmt_cache_size = DEFAULT, GLOBAL binlog_stmt_cache_size = DEFAULT");
-        }), dump(db));
+        Backup job = follow(
+                db,
+                List.of(() -> {
+                    sql("", "SET GLOBAL max_binlog_stmt_cache_size = 4096, GLOBAL binlog_stmt_cache_size = 4096");
+                    client.sh(
+                            "mariadb --no-defaults -S maria.sock %s -e \"INSERT INTO m SELECT REPEAT('x', 9000) FROM seq_1_to_9\" || true"
+                                    .formatted(db));
+                    sql("", "SET GLOBAL max_binlog_stmt_cache_size = DEFAULT, GLOBAL binlog_stmt_cache_size = DEFAULT");
+                }),
+                dump(db));
 
         assertEndsEarly(job, "incident");
     }
@@ -65,8 +73,34 @@ class MariaDbShippingIT extends BinlogShippingContract {
     void replicationThatIsNotLoggedEndsTheLog() throws Exception {
         String db = database();
         assertEndsEarly(
-                follow(db, List.of(() -> sql("", "SET GLOBAL gtid_slave_pos = CONCAT(@@gtid_binlog_pos, ',7-2-100')")), dump(db)),
+                follow(
+                        db,
+                        List.of(() -> sql("", "SET GLOBAL gtid_slave_pos = CONCAT(@@gtid_binlog_pos, ',7-2-100')")),
+                        dump(db)),
                 "log_slave_updates");
+    }
+
+    @Test
+    void sequencesAndHistoryAreReplayedIfTheServerLogsThem() throws Exception {
+        sql("", SHOP.replace("$DB", "shop"));
+        assertAsksForNoDump(follow("shop"), "DEFAULT NEXTVAL");
+        sql("shop", "ALTER TABLE t ALTER id DROP DEFAULT");
+        Backup dump = dump("shop");
+        sql("shop", "DO SETVAL(s, 5000); INSERT INTO t (id, v) VALUES (NEXTVAL(s), 'logged'); UPDATE kept SET x = 3");
+
+        complete(client.restore(follow("shop", dump).complete(), "mariadb://shop2"));
+        assertThat(whole("shop2")).isEqualTo(whole("shop"));
+        assertThat(sql("shop2", "SELECT NEXTVAL(s) > 5001")).isEqualTo("1");
+    }
+
+    @Test
+    void aBacklogOfMoreThanOneBatchIsReplayed() throws Exception {
+        String db = database();
+        Backup dump = dump(db);
+        sql(db, "DELIMITER //\nFOR i IN 1..10500 DO INSERT INTO t (v) VALUES (i); END FOR");
+
+        assertThat(rows(follow(db, dump).complete(), "")).startsWith("dumped,1,2,");
+        assertThat(sql(lastCopy(), "SELECT COUNT(*) FROM t")).isEqualTo("10501");
     }
 
     @Test

@@ -1,17 +1,17 @@
 package io.holdfast.agent.database;
 
-import java.util.Map;
-import java.util.HexFormat;
-import java.util.stream.Collectors;
-import io.holdfast.standard.Letters;
-import java.nio.charset.StandardCharsets;
-import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.DumpWriter;
+import io.holdfast.agent.stream.StoredDump;
+import io.holdfast.standard.Letters;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
 
 /** Checks that a server's binary log covers all changes to a database. Replaying an incomplete one would restore stale data. */
 final class BinlogCoverageCheck {
@@ -26,15 +26,26 @@ final class BinlogCoverageCheck {
     private static final String IS_REPLICATING_QUERY =
             "SHOW GLOBAL STATUS WHERE Variable_name = 'Slaves_running' AND Value <> '0'; SHOW GLOBAL VARIABLES WHERE Variable_name = 'wsrep_on' AND Value = 'ON'";
 
-    private static final List<String> MARIADB_SETTINGS = List.of("log_bin = ON", "binlog_format = ROW", "encrypt_binlog = OFF");
+    private static final List<String> MARIADB_SETTINGS =
+            List.of("log_bin = ON", "binlog_format = ROW", "encrypt_binlog = OFF");
 
     private static final List<String> MYSQL_SETTINGS = List.of(
-            "log_bin = ON", "binlog_format = ROW", "binlog_encryption = OFF", "binlog_transaction_compression = OFF", "log_replica_updates = ON", "log_slave_updates = ON");
+            "log_bin = ON",
+            "binlog_format = ROW",
+            "binlog_encryption = OFF",
+            "binlog_transaction_compression = OFF",
+            "log_replica_updates = ON",
+            "log_slave_updates = ON");
 
     private static final String FOREIGN_CASCADE_QUERY = """
             SELECT HEX(table_name) FROM information_schema.referential_constraints
             WHERE HEX(constraint_schema) = '%1$s' AND HEX(unique_constraint_schema) <> '%1$s'
             AND CONCAT(update_rule, delete_rule) RLIKE 'CASCADE|SET' LIMIT 1\
+            """;
+
+    private static final String SEQUENCE_DEFAULT_QUERY = """
+            SELECT HEX(table_name) FROM information_schema.columns
+            WHERE table_schema = _utf8mb4 x'%s' AND LOCATE('nextval(', column_default) LIMIT 1\
             """;
 
     private BinlogCoverageCheck() {}
@@ -55,18 +66,22 @@ final class BinlogCoverageCheck {
 
     /** Returns the server's global variables that concern its binary log. Each kind and version lacks some. */
     static Map<String, String> settings(MariaDbClientRunner server, JobMonitor monitor) throws IOException {
-        return server.sql(monitor, "SHOW GLOBAL VARIABLES WHERE Variable_name RLIKE 'binlog|^log_(bin|.*_updates)|^version$|^lower_case_table'")
+        return server.sql(
+                        monitor,
+                        "SHOW GLOBAL VARIABLES WHERE Variable_name RLIKE 'binlog|^log_(bin|.*_updates)|^version$|^lower_case_table'")
                 .lines()
                 .map(line -> line.split("\t", 2))
                 .collect(Collectors.toMap(row -> row[0], row -> row[1]));
     }
 
     /** Returns why the binary log cannot restore the database, and what to set; empty if it can. */
-    static Optional<String> findProblem(MariaDbClientRunner server, Map<String, String> settings, String database, JobMonitor monitor)
+    static Optional<String> findProblem(
+            MariaDbClientRunner server, Map<String, String> settings, String database, JobMonitor monitor)
             throws IOException {
         String version = settings.getOrDefault("version", "");
         if (version.contains("MariaDB") == server.isMySql()) {
-            return Optional.of("this server needs the source " + (server.isMySql() ? "mariadb://" : "mysql://") + database);
+            return Optional.of(
+                    "this server needs the source " + (server.isMySql() ? "mariadb://" : "mysql://") + database);
         }
         Optional<String> unset = findUnset(settings, server.isMySql() ? MYSQL_SETTINGS : MARIADB_SETTINGS);
         if (unset.isPresent()) {
@@ -75,11 +90,13 @@ final class BinlogCoverageCheck {
         boolean hasNewNames = server.isMySql() && !version.matches("(5|8\\.[01])\\..*");
         Optional<String> status = server.sqlIfPermitted(hasNewNames ? "SHOW BINARY LOG STATUS" : "SHOW MASTER STATUS");
         if (status.isEmpty()) {
-            return Optional.of("the backup user needs GRANT %s ON *.*".formatted(server.isMySql() ? "RELOAD, REPLICATION CLIENT" : "BINLOG MONITOR"));
+            return Optional.of("the backup user needs GRANT %s ON *.*"
+                    .formatted(server.isMySql() ? "RELOAD, REPLICATION CLIENT" : "BINLOG MONITOR"));
         }
         List<String> columns = List.of(status.get().split("\t", -1));
         if (isFiltered(database, columns.get(2), columns.get(3))) {
-            return Optional.of("binlog_do_db or binlog_ignore_db leaves this database out of the binary log. Remove that setting");
+            return Optional.of(
+                    "binlog_do_db or binlog_ignore_db leaves this database out of the binary log. Remove that setting");
         }
         if (server.isMySql()) {
             if (!MariaDbVisibilityCheck.of(server, database, monitor).grants().hasGlobal("RELOAD", database)) {
@@ -99,15 +116,28 @@ final class BinlogCoverageCheck {
     }
 
     /** Returns what else would make a continuous job miss changes unnoticed. */
-    static Optional<String> findProblemToFollow(MariaDbClientRunner server, Map<String, String> settings, String database, JobMonitor monitor)
+    static Optional<String> findProblemToFollow(
+            MariaDbClientRunner server, Map<String, String> settings, String database, JobMonitor monitor)
             throws IOException {
-        if (!settings.getOrDefault("lower_case_table_names", "0").equals("0") && !Letters.lower(database).equals(database)) {
-            return Optional.of("the server logs its name as %s. Write it so in the source".formatted(Letters.lower(database)));
+        if (!settings.getOrDefault("lower_case_table_names", "0").equals("0")
+                && !Letters.lower(database).equals(database)) {
+            return Optional.of(
+                    "the server logs its name as %s. Write it so in the source".formatted(Letters.lower(database)));
         }
         String hexName = HexFormat.of().withUpperCase().formatHex(database.getBytes(StandardCharsets.UTF_8));
+        List<String> numbered = server.isMySql()
+                ? List.of()
+                : server.queryNames(monitor, "", SEQUENCE_DEFAULT_QUERY.formatted(hexName));
+        if (!numbered.isEmpty()) {
+            return Optional.of(
+                    "table %s has a DEFAULT NEXTVAL, whose advance MariaDB does not always log. Call NEXTVAL in the INSERT or a trigger, or use AUTO_INCREMENT"
+                            .formatted(numbered.getFirst()));
+        }
         return server.queryNames(monitor, "", FOREIGN_CASCADE_QUERY.formatted(hexName)).stream()
                 .findFirst()
-                .map("a foreign key of table %s cascades from another database, which the binary log does not show. Make it RESTRICT"::formatted)
+                .map(
+                        "a foreign key of table %s cascades from another database, which the binary log does not show. Make it RESTRICT"
+                                ::formatted)
                 .or(() -> findUnset(settings, List.of("binlog_alter_two_phase = OFF")));
     }
 
@@ -122,7 +152,8 @@ final class BinlogCoverageCheck {
                 .toList();
         return unset.isEmpty()
                 ? Optional.empty()
-                : Optional.of("the server lacks a setting. Add to [mysqld] in its configuration, and restart it: " + String.join(", ", unset));
+                : Optional.of("the server lacks a setting. Add to [mysqld] in its configuration, and restart it: "
+                        + String.join(", ", unset));
     }
 
     /** The server ignores {@code ignoreDb} if {@code doDb} has an entry. */

@@ -29,14 +29,17 @@ final class BinlogDatabaseMatcher {
     private static final Pattern MAINTENANCE_STATEMENT = statement("(?:FLUSH|ANALYZE|OPTIMIZE)\\b");
 
     /** What a replay can run, unless it names a database. */
-    private static final Pattern DEFINITION = statement(
-            "(?:TRUNCATE|REPAIR|(?:CREATE|ALTER|DROP|RENAME)"
-                    + "(?: (?:OR REPLACE|(?:ALGORITHM|DEFINER)=\\S++|SQL SECURITY \\w++|UNIQUE|FULLTEXT|SPATIAL|ONLINE|IGNORE)){0,4}"
-                    + " (?:TABLES?|INDEX|VIEW|SEQUENCE|PROCEDURE|FUNCTION|TRIGGER|EVENT))\\b");
+    private static final Pattern DEFINITION = statement("(?:TRUNCATE|REPAIR|(?:CREATE|ALTER|DROP|RENAME)"
+            + "(?: (?:OR REPLACE|(?:ALGORITHM|DEFINER)=\\S++|SQL SECURITY \\w++|UNIQUE|FULLTEXT|SPATIAL|ONLINE|IGNORE)){0,4}"
+            + " (?:TABLES?|INDEX|VIEW|SEQUENCE|PROCEDURE|FUNCTION|TRIGGER|EVENT))\\b");
 
     /** A string, a comment, or a name (group 1) and any dot after it (group 2). */
     private static final Pattern TOKEN = Pattern.compile(
-            "(?s)'(?:[^'\\\\]|\\\\.)*+'|/\\*(?!M?!).*?\\*/|(?:#|--\\s)[^\\n]*+|(`[^`]*+`|\"[^\"]*+\"|[\\w$\\x80-\\xff]++)(" + GAP + "\\.)?");
+            "(?s)'(?:[^'\\\\]|\\\\.)*+'|/\\*(?!M?!).*?\\*/|(?:#|--\\s)[^\\n]*+|(`[^`]*+`|\"[^\"]*+\"|[\\w$\\x80-\\xff]++)("
+                    + GAP + "\\.)?");
+
+    /** MariaDB does not always log the advance of such a sequence, so the next job refuses the database. */
+    private static final Pattern SEQUENCE_DEFAULT = Pattern.compile("(?i)\\bDEFAULT[\\s(]*+NEXT\\s*+VAL");
 
     private static final Pattern NO_DATABASE = Pattern.compile("(?i)\\d++|NEW|OLD");
     private static final Pattern FIRST_WORD = statement("(\\w{1,20})");
@@ -56,7 +59,8 @@ final class BinlogDatabaseMatcher {
     BinlogDatabaseMatcher(String name) {
         this.rawName = LineFilterStream.toRaw(name);
         this.qualifierPattern = MariaDbDumpRewriter.qualifierPattern(name);
-        this.anyQualifierPattern = Pattern.compile("(?is)(?<![A-Z_$])(?<![A-Z_$]\\d)" + Pattern.quote(rawName.replace("`", "``")) + "[`\"]?" + GAP + "\\.");
+        this.anyQualifierPattern = Pattern.compile("(?is)(?<![A-Z_$])(?<![A-Z_$]\\d)"
+                + Pattern.quote(rawName.replace("`", "``")) + "[`\"]?" + GAP + "\\.");
     }
 
     /** @param regex in which each space stands for a {@link #GAP} */
@@ -91,18 +95,28 @@ final class BinlogDatabaseMatcher {
             return Optional.empty();
         }
         boolean isUnreplayable = matches(event)
-                ? !DEFINITION.matcher(statement).lookingAt() || hasQualifiedName(statement) || event.hasLongStatement() || event.hasFailed()
-                : anyQualifierPattern.matcher(statement).find() || (event.hasLongStatement() && DEFINITION.matcher(statement).lookingAt());
+                ? !DEFINITION.matcher(statement).lookingAt()
+                        || hasQualifiedName(statement)
+                        || SEQUENCE_DEFAULT.matcher(statement).find()
+                        || event.hasLongStatement()
+                        || event.hasFailed()
+                : anyQualifierPattern.matcher(statement).find()
+                        || (event.hasLongStatement()
+                                && DEFINITION.matcher(statement).lookingAt());
         if (!isUnreplayable) {
             return Optional.empty();
         }
         Matcher verb = FIRST_WORD.matcher(statement);
-        return Optional.of("a statement (%s ...) that cannot be replayed, such as one that names a database, or that was run without binlog_format = ROW"
-                .formatted(verb.lookingAt() ? verb.group(1) : ""));
+        return Optional.of(
+                "a statement (%s ...) that cannot be replayed, such as one that names a database, or that was run without binlog_format = ROW"
+                        .formatted(verb.lookingAt() ? verb.group(1) : ""));
     }
 
     private static boolean hasQualifiedName(String statement) {
-        return TOKEN.matcher(statement).results().anyMatch(token -> token.group(2) != null && !NO_DATABASE.matcher(token.group(1)).matches());
+        return TOKEN.matcher(statement)
+                .results()
+                .anyMatch(token -> token.group(2) != null
+                        && !NO_DATABASE.matcher(token.group(1)).matches());
     }
 
     /** Whether the event is a statement that a replay of this database does not run. */

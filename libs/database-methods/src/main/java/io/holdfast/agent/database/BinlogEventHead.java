@@ -217,14 +217,21 @@ final class BinlogEventHead {
 
     /** Whether a transaction may have this event after its first one, and Holdfast knows what it means. */
     boolean isReadable() {
-        return isQuery() || isTableMap() || hasRows() || isCommit() || isXaPrepare() || isAnnotation() || VALUE_EVENTS.contains(type());
+        return isQuery()
+                || isTableMap()
+                || hasRows()
+                || isCommit()
+                || isXaPrepare()
+                || isAnnotation()
+                || VALUE_EVENTS.contains(type());
     }
 
     /** Says what an event is that no replay can pass, and how to avoid it. */
     String describeUnreadable() {
         return switch (type()) {
             case INCIDENT_EVENT -> "an incident: the server has not logged all changes";
-            case COMPRESSED_TRANSACTION_EVENT -> "a compressed transaction. Set binlog_transaction_compression = OFF in all sessions";
+            case COMPRESSED_TRANSACTION_EVENT ->
+                "a compressed transaction. Set binlog_transaction_compression = OFF in all sessions";
             case ENCRYPTION_EVENT -> "encrypted events. Set encrypt_binlog = OFF";
             default -> "an unexpected event of type " + type();
         };
@@ -321,7 +328,8 @@ final class BinlogEventHead {
 
     /** Returns an uncompressed query event with another statement. */
     byte[] withStatement(String statement) throws JobFailed {
-        byte[] event = toEvent(QUERY_EVENT, (text(HEADER_BYTES, databaseNameEnd() + 1) + statement).getBytes(ISO_8859_1));
+        byte[] event =
+                toEvent(QUERY_EVENT, (text(HEADER_BYTES, databaseNameEnd() + 1) + statement).getBytes(ISO_8859_1));
         if (endsWithChecksum()) {
             return event;
         }

@@ -15,6 +15,7 @@ import java.util.List;
  */
 final class BinlogExtract extends BlockInputStream {
     private static final int BLOCK_BYTES = 1 << 16;
+    private static final String ATOMIC_SUFFIX = " START TRANSACTION";
 
     private final MariaDbBinlogs logs;
     private final BinlogDatabaseMatcher matcher;
@@ -27,7 +28,12 @@ final class BinlogExtract extends BlockInputStream {
      * @param describedFile the file of the last transaction stored; empty if that is unknown
      * @param isFirst whether these bytes begin the stored log
      */
-    BinlogExtract(MariaDbBinlogs logs, BinlogDatabaseMatcher matcher, List<Transaction> transactions, String describedFile, boolean isFirst) {
+    BinlogExtract(
+            MariaDbBinlogs logs,
+            BinlogDatabaseMatcher matcher,
+            List<Transaction> transactions,
+            String describedFile,
+            boolean isFirst) {
         this.logs = logs;
         this.matcher = matcher;
         this.transactions = transactions.iterator();
@@ -88,6 +94,12 @@ final class BinlogExtract extends BlockInputStream {
             String statement = event.statement();
             if (statement.startsWith("XA START ")) {
                 return replace(event, event.withStatement("BEGIN"));
+            }
+            // A client cannot replay this form of CREATE TABLE ... SELECT, and a copy needs no atomicity.
+            if (statement.startsWith("CREATE TABLE ") && statement.endsWith(ATOMIC_SUFFIX)) {
+                return replace(
+                        event,
+                        event.withStatement(statement.substring(0, statement.length() - ATOMIC_SUFFIX.length())));
             }
             if (event.isBlanked() || statement.startsWith("XA END ")) {
                 return replace(event, END);

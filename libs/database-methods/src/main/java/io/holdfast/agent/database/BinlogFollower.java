@@ -16,7 +16,7 @@ import java.util.Optional;
  * committed, which is correct because its rows stayed locked since it was prepared. Not thread-safe.
  */
 final class BinlogFollower {
-    private static final int MAX_BATCH_TRANSACTIONS = 100_000;
+    private static final int MAX_BATCH_TRANSACTIONS = 10_000;
 
     private final MariaDbBinlogs logs;
     private final BinlogDatabaseMatcher matcher;
@@ -57,7 +57,8 @@ final class BinlogFollower {
             LogFile file = files.get(index);
             Optional<String> gap = Optional.empty();
             try (BinlogScanner scanner = new BinlogScanner(logs, matcher, file, offset)) {
-                while (commits.size() < MAX_BATCH_TRANSACTIONS && scanner.next().orElse(null) instanceof Transaction next) {
+                while (commits.size() < MAX_BATCH_TRANSACTIONS
+                        && scanner.next().orElse(null) instanceof Transaction next) {
                     monitor.checkCancelled();
                     long second = next.second() <= listed.getEpochSecond() ? next.second() : reached;
                     reached = Math.max(reached, second);
@@ -67,13 +68,17 @@ final class BinlogFollower {
                     }
                     offset = next.to();
                 }
-                boolean isDone = gap.isPresent() || commits.size() == MAX_BATCH_TRANSACTIONS || index == files.size() - 1;
+                boolean isDone =
+                        gap.isPresent() || commits.size() == MAX_BATCH_TRANSACTIONS || index == files.size() - 1;
                 if (isDone || !scanner.isClosedByServer()) {
                     return new Batch(
                             commits,
                             logs.positionAt(file.name(), offset),
                             Instant.ofEpochSecond(reached),
-                            isDone ? gap : Optional.of("The server has crashed, so its binary log %s may lack commits".formatted(file.name())));
+                            isDone
+                                    ? gap
+                                    : Optional.of("The server has crashed, so its binary log %s may lack commits"
+                                            .formatted(file.name())));
                 }
             }
             offset = BinlogEventHead.FIRST_EVENT_OFFSET;
@@ -81,7 +86,8 @@ final class BinlogFollower {
     }
 
     /** Adds what a transaction commits in the database, or returns why that is impossible. */
-    private Optional<String> add(Transaction next, List<LogFile> olderFiles, List<Transaction> commits) throws IOException {
+    private Optional<String> add(Transaction next, List<LogFile> olderFiles, List<Transaction> commits)
+            throws IOException {
         Transaction committed = next;
         switch (next.kind()) {
             case GAP -> {

@@ -22,7 +22,8 @@ record BinlogPosition(String file, long offset, String fingerprint, String diges
         return dump.note(NOTE_KEY)
                 .map(TEXT::matcher)
                 .filter(Matcher::matches)
-                .map(found -> new BinlogPosition(found.group(1), Long.parseLong(found.group(2)), found.group(3), found.group(4)));
+                .map(found -> new BinlogPosition(
+                        found.group(1), Long.parseLong(found.group(2)), found.group(3), found.group(4)));
     }
 
     /** The form of {@link PitrLogs#POSITION_KEY}. */

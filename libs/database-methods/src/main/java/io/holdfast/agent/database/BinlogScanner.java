@@ -37,7 +37,8 @@ final class BinlogScanner implements Closeable {
     }
 
     /** Reads from an offset between two transactions up to the file's given size. */
-    BinlogScanner(MariaDbBinlogs logs, BinlogDatabaseMatcher matcher, BinlogSession.LogFile file, long offset) throws IOException {
+    BinlogScanner(MariaDbBinlogs logs, BinlogDatabaseMatcher matcher, BinlogSession.LogFile file, long offset)
+            throws IOException {
         this.matcher = matcher;
         this.file = file;
         this.in = logs.open(file.name(), offset, file.size());
@@ -96,7 +97,10 @@ final class BinlogScanner implements Closeable {
             if (statement.startsWith("XA ")) {
                 xid = statement.substring(statement.indexOf(' ', "XA ".length()) + 1);
             }
-            if (event.isXaPrepare() || event.isCommit() || statement.matches("COMMIT|ROLLBACK|XA (COMMIT|ROLLBACK) .*") || (event.isQuery() && !awaitsCommit)) {
+            if (event.isXaPrepare()
+                    || event.isCommit()
+                    || statement.matches("COMMIT|ROLLBACK|XA (COMMIT|ROLLBACK) .*")
+                    || (event.isQuery() && !awaitsCommit)) {
                 return new Transaction(kindOf(event), file.name(), from, offset, first.epochSeconds(), isOwn, xid);
             }
         }

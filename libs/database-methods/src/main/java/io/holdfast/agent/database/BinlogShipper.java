@@ -55,7 +55,8 @@ final class BinlogShipper {
         }
     }
 
-    private BinlogShipper(MariaDbBinlogs logs, String database, DumpWriter dump, StoredDump base, BinlogPosition start) throws JobFailed {
+    private BinlogShipper(MariaDbBinlogs logs, String database, DumpWriter dump, StoredDump base, BinlogPosition start)
+            throws JobFailed {
         this.logs = logs;
         this.database = database;
         this.dump = dump;
@@ -72,16 +73,23 @@ final class BinlogShipper {
         JobMonitor monitor = dump.monitor();
         MariaDbBinlogs logs = MariaDbBinlogs.toFollow(server, database, monitor);
         Optional<StoredDump> earlier = dump.previousDump(true);
-        Optional<StoredDump> earlierBase = earlier.isPresent() ? earlier.get().folder(PgWalShipper.BASE_FOLDER) : Optional.empty();
+        Optional<StoredDump> earlierBase =
+                earlier.isPresent() ? earlier.get().folder(PgWalShipper.BASE_FOLDER) : Optional.empty();
         StoredDump base = dump.previousDump(false)
-                .filter(scheduled -> scheduled.names().contains(MariaDbMethod.DUMP_FILE))
+                .filter(scheduled ->
+                        scheduled.names().contains(MariaDbMethod.DUMP_FILE) && !BinlogDumpPosition.wasMissed(scheduled))
                 .or(() -> earlierBase)
-                .orElseThrow(() -> requestDump("This machine has no dump that was made with its current keys", monitor));
-        if (ServerIdentity.of(base).isOtherMachine(ServerIdentity.of(server, monitor))) {
+                .orElseThrow(() -> requestDump(
+                        "This machine has no dump with a position in the binary log and with its current keys",
+                        monitor));
+        ServerIdentity identity = ServerIdentity.of(server, monitor);
+        if (ServerIdentity.of(base).isOtherMachine(identity)) {
             throw otherServer("This is not the server of the last dump: it has another host name, port or folder");
         }
-        BinlogPosition start = BinlogPosition.of(base).orElseThrow(() -> requestDump("The last dump has no position in the binary log", monitor));
+        BinlogPosition start = BinlogPosition.of(base)
+                .orElseThrow(() -> requestDump("The last dump has no position in the binary log", monitor));
         BinlogShipper shipper = new BinlogShipper(logs, database, dump, base, start);
+        identity.noteIn(dump);
         dump.folder(PgWalShipper.BASE_FOLDER).reuseStreams(base);
         dump.closeFolder(PgWalShipper.BASE_FOLDER);
         if (earlierBase.flatMap(BinlogPosition::of).equals(Optional.of(start))) {
@@ -160,9 +168,11 @@ final class BinlogShipper {
         if (files.stream().anyMatch(file -> file.name().equals(tail.file())) && logs.has(tail)) {
             return;
         }
-        String reason = "The binary log does not continue what is stored: it was purged or reset, or the server was restored";
+        String reason =
+                "The binary log does not continue what is stored: it was purged or reset, or the server was restored";
         // A server that was set up anew looks the same, but for its data.
-        boolean hasData = logs.server().userDatabases(monitor).contains(database) && !logs.server().tables(monitor, database).isEmpty();
+        boolean hasData = logs.server().userDatabases(monitor).contains(database)
+                && !logs.server().tables(monitor, database).isEmpty();
         throw hasData ? new Gap(reason) : otherServer(reason + ". Its database %s has no tables".formatted(database));
     }
 
@@ -172,7 +182,8 @@ final class BinlogShipper {
         do {
             batch = follower.read(files, tail, until, listed);
             if (!batch.commits().isEmpty()) {
-                try (InputStream bytes = new BinlogExtract(logs, matcher, batch.commits(), describedFile, storedBytes == 0)) {
+                try (InputStream bytes =
+                        new BinlogExtract(logs, matcher, batch.commits(), describedFile, storedBytes == 0)) {
                     storedBytes += appender.append(storedBytes, bytes);
                 }
                 describedFile = batch.commits().getLast().file();

@@ -30,7 +30,8 @@ final class LogAppender {
         List<String> names = jobs.folderNames();
         for (int i = 0; i < names.size(); i++) {
             if (i + 1 == names.size() || PgWalRange.parseFileName(names.get(i + 1)) > from) {
-                dump.folder(folder).reuseFolder(names.get(i), jobs.folder(names.get(i)).orElseThrow());
+                dump.folder(folder)
+                        .reuseFolder(names.get(i), jobs.folder(names.get(i)).orElseThrow());
             }
         }
     }

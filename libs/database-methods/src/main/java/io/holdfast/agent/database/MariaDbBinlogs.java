@@ -1,6 +1,5 @@
 package io.holdfast.agent.database;
 
-import java.util.Map;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.google.common.hash.Hashing;
@@ -23,6 +22,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -69,7 +69,8 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
     static MariaDbBinlogs toFollow(MariaDbClientRunner server, String database, JobMonitor monitor) throws IOException {
         Map<String, String> settings = BinlogCoverageCheck.settings(server, monitor);
         Optional<String> problem = isSwitchedOff(server)
-                ? Optional.of("its binary log is not used. Remove 'logs = no' from " + server.server().file())
+                ? Optional.of("its binary log is not used. Remove 'logs = no' from "
+                        + server.server().file())
                 : findProblem(server, settings, database, monitor);
         if (problem.isEmpty()) {
             problem = BinlogCoverageCheck.findProblemToFollow(server, settings, database, monitor);
@@ -88,17 +89,20 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
         return Path.of(settings.getOrDefault("log_bin_basename", "")).resolveSibling("");
     }
 
-    private static Optional<String> findProblem(MariaDbClientRunner server, Map<String, String> settings, String database, JobMonitor monitor)
+    private static Optional<String> findProblem(
+            MariaDbClientRunner server, Map<String, String> settings, String database, JobMonitor monitor)
             throws IOException {
         if (server.server().get("host").isPresent()) {
-            return Optional.of("the agent reads the binary log as files. Run it on the server's machine, with 'socket' instead of 'host' in "
-                    + server.server().file());
+            return Optional.of(
+                    "the agent reads the binary log as files. Run it on the server's machine, with 'socket' instead of 'host' in "
+                            + server.server().file());
         }
         Path folder = folderOf(settings);
         return BinlogCoverageCheck.findProblem(server, settings, database, monitor)
                 .or(() -> folder.isAbsolute() && Files.isReadable(folder)
                         ? Optional.empty()
-                        : Optional.of("this agent cannot read %s. Run it as root, or in that folder's group".formatted(folder)));
+                        : Optional.of("this agent cannot read %s. Run it as root, or in that folder's group"
+                                .formatted(folder)));
     }
 
     /** Parses the log position from the first bytes of a MariaDB dump. */
@@ -112,8 +116,13 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
 
     BinlogPosition positionAt(String name, long offset) throws IOException {
         String fingerprint = fingerprint(name);
-        try (InputStream in = open(name, Math.min(offset, Math.max(FIRST_STABLE_OFFSET, offset - DIGEST_SPAN_BYTES)), offset)) {
-            return new BinlogPosition(name, offset, fingerprint, Hashing.sha256().hashBytes(in.readAllBytes()).toString().substring(0, 32));
+        try (InputStream in =
+                open(name, Math.min(offset, Math.max(FIRST_STABLE_OFFSET, offset - DIGEST_SPAN_BYTES)), offset)) {
+            return new BinlogPosition(
+                    name,
+                    offset,
+                    fingerprint,
+                    Hashing.sha256().hashBytes(in.readAllBytes()).toString().substring(0, 32));
         }
     }
 
@@ -243,21 +252,43 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
             // MariaDB 10.11 filters events before renaming the database. The second pass serves
             // decoders that filter afterwards.
             for (String chosen : List.of(original, copy)) {
-                replay(loader, decoder(loader).mayStopReading(), log.filter(logs.open(log.name())), original, copy, List.of("--database=" + chosen), monitor);
+                replay(
+                        loader,
+                        decoder(loader).mayStopReading(),
+                        log.filter(logs.open(log.name())),
+                        original,
+                        copy,
+                        List.of("--database=" + chosen),
+                        monitor);
             }
         }
     }
 
     /** Like the other {@code replay}, for the bytes of a {@link ShippedBinlog}. */
-    static void replayShipped(MariaDbClientRunner loader, InputStream log, String original, String copy, JobMonitor monitor) throws IOException {
+    static void replayShipped(
+            MariaDbClientRunner loader, InputStream log, String original, String copy, JobMonitor monitor)
+            throws IOException {
         // An XA transaction is stored out of the order of its GTID.
-        replay(loader, decoder(loader), log, original, copy, List.of(loader.isMySql() ? "--skip-gtids" : "--loose-skip-gtid-strict-mode"), monitor);
+        replay(
+                loader,
+                decoder(loader),
+                log,
+                original,
+                copy,
+                List.of(loader.isMySql() ? "--skip-gtids" : "--loose-skip-gtid-strict-mode"),
+                monitor);
     }
 
-    private static void replay(MariaDbClientRunner loader, ExternalProgram decoder, InputStream log, String original, String copy, List<String> options, JobMonitor monitor)
+    private static void replay(
+            MariaDbClientRunner loader,
+            ExternalProgram decoder,
+            InputStream log,
+            String original,
+            String copy,
+            List<String> options,
+            JobMonitor monitor)
             throws IOException {
-        try (InputStream statements = decoder
-                .and("--no-defaults", "--rewrite-db=" + original + "->" + copy)
+        try (InputStream statements = decoder.and("--no-defaults", "--rewrite-db=" + original + "->" + copy)
                 .and(options)
                 .and("-")
                 .openOutput(monitor, log)) {

@@ -192,8 +192,11 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         ServerIdentity.of(server, monitor).noteIn(dump);
         dump.addNote("collation", server.collation(monitor, database));
         DatabaseSpaceCheck.note(dump, server.sql(monitor, database, SIZE_QUERY));
-        Optional<MariaDbBinlogs> logs = server.isMySql() ? Optional.empty() : MariaDbBinlogs.of(server, database, monitor);
-        if (logs.isPresent()) {
+        // A position costs MySQL a lock, and serves only continuous protection.
+        Optional<MariaDbBinlogs> logs = server.isMySql() && !dump.sharesMoments()
+                ? Optional.empty()
+                : MariaDbBinlogs.of(server, database, monitor);
+        if (logs.isPresent() && !server.isMySql()) {
             BinlogCoverageCheck.recordReplicaPosition(server, dump);
         }
         List<String> unsafe = server.queryNames(monitor, database, NON_TRANSACTIONAL_QUERY);
@@ -201,27 +204,26 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
             monitor.say(
                     database, "writers wait for the dump: table %s has no transactions".formatted(unsafe.getFirst()));
         }
-        boolean lockTables = !unsafe.isEmpty();
-        Optional<BinlogPosition> position = storeDump(
-                openDump(
-                        server,
-                        server.dumpCommand()
-                                .and(dump.isUndoCopy() ? setBrokenViewsAside(server, database, dump) : List.of()),
-                        database,
-                        lockTables,
-                        logs.isPresent(),
-                        monitor),
-                logs,
-                dump);
-        if (logs.isEmpty()) {
+        ExternalProgram program =
+                server.dumpCommand().and(dump.isUndoCopy() ? setBrokenViewsAside(server, database, dump) : List.of());
+        Optional<BinlogPosition> position;
+        try (BinlogDumpPosition finder = new BinlogDumpPosition(logs, dump)) {
+            position = storeDump(openDump(server, program, database, !unsafe.isEmpty(), finder, monitor), finder, dump);
+        }
+        if (position.isEmpty()) {
             return;
         }
-        dump.addNote(BinlogPosition.NOTE_KEY, position.orElseThrow().text());
+        dump.addNote(BinlogPosition.NOTE_KEY, position.get().text());
+        PitrLogs.Clock clock = () -> server.sql(monitor, "SELECT UNIX_TIMESTAMP()");
+        if (server.isMySql()) {
+            PitrLogs.recordEndTime(dump, clock);
+            return;
+        }
         PitrLogs.add(
                 dump,
-                position.orElseThrow().withoutDigest(),
-                () -> server.sql(monitor, "SELECT UNIX_TIMESTAMP()"),
-                (from, into) -> logs.get().addLogsSince(database, from, into));
+                position.get().withoutDigest(),
+                clock,
+                (from, into) -> logs.orElseThrow().addLogsSince(database, from, into));
     }
 
     /**
@@ -253,11 +255,11 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
      *
      * @return the dump's binary log position
      */
-    private static Optional<BinlogPosition> storeDump(InputStream statements, Optional<MariaDbBinlogs> logs, DumpWriter dump)
-            throws IOException {
+    private static Optional<BinlogPosition> storeDump(
+            InputStream statements, BinlogDumpPosition finder, DumpWriter dump) throws IOException {
         try (InputStream in = new BufferedInputStream(statements)) {
             in.mark(HEAD_BYTES);
-            Optional<BinlogPosition> position = logs.isEmpty() ? Optional.empty() : Optional.of(logs.get().parsePosition(in.readNBytes(HEAD_BYTES)));
+            Optional<BinlogPosition> position = finder.read(in.readNBytes(HEAD_BYTES));
             in.reset();
             dump.add(DUMP_FILE, MariaDbPacketLimit.measure(in, dump));
             return position;
@@ -269,17 +271,18 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
             ExternalProgram program,
             String database,
             boolean lockTables,
-            boolean hasLogs,
+            BinlogDumpPosition position,
             JobMonitor monitor)
             throws IOException {
         // Without --single-transaction, --master-data locks all databases for the whole dump.
-        boolean wouldLockServer = lockTables && hasLogs;
+        boolean wouldLockServer = lockTables && position.isWanted();
         if (wouldLockServer || MariaDbTable.mayBeInexact(server, database, monitor)) {
             List<MariaDbTable> tables = MariaDbTable.listAll(server, database, monitor);
             if (wouldLockServer || tables.stream().anyMatch(MariaDbTable::isInexact)) {
-                return MariaDbRowDumper.open(server, program, database, tables, lockTables, monitor);
+                return MariaDbRowDumper.open(server, program, database, tables, lockTables, position, monitor);
             }
         }
+        position.beforeSnapshot(lockTables);
         return program.and(
                         "--routines",
                         "--events",
@@ -289,7 +292,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
                         "--skip-add-locks",
                         "--no-autocommit",
                         lockTables ? "--lock-tables" : "--single-transaction")
-                .and(hasLogs ? List.of("--master-data=2") : List.of())
+                .and(position.isWanted() && !server.isMySql() ? List.of("--master-data=2") : List.of())
                 .and("--", database)
                 .openOutput(monitor, InputStream.nullInputStream());
     }

@@ -107,7 +107,8 @@ final class MariaDbRestore {
         List<String> hidden = MariaDbVisibilityCheck.hiddenKinds(base);
         NameListFormat.warn(monitor, "This backup may lack what its user could not see: %s", hidden);
         String summary = RestoreUndoLog.outcomeMessage(dump, exists, what)
-                + until.map(moment -> " as it was before " + moment).orElse(shipped.isPresent() ? " with all of its binary log" : "");
+                + until.map(moment -> " as it was before " + moment)
+                        .orElse(shipped.isPresent() ? " with all of its binary log" : "");
         if (dump.dryRun()) {
             return summary + accountSummary;
         }
@@ -199,7 +200,8 @@ final class MariaDbRestore {
 
     /** Replays the binary logs and returns the resulting views. */
     private List<MariaDbCodeDefinition> replayLogs(
-            StoredDump base, String original, Optional<Instant> until, List<MariaDbCodeDefinition> dumped) throws IOException {
+            StoredDump base, String original, Optional<Instant> until, List<MariaDbCodeDefinition> dumped)
+            throws IOException {
         try (RestoreUndoLog replayUndo = new RestoreUndoLog(dump)) {
             MariaDbClientRunner loader = server.asUser(replayUndo.temporaryName("guest"));
             replayUndo.onClose(
@@ -217,10 +219,13 @@ final class MariaDbRestore {
                         uncancellable -> server.sql(uncancellable, "REVOKE " + privilege + " FROM " + reader));
             }
             List<MariaDbCodeDefinition> before = stagedViews();
-            server.sql(monitor, "GRANT %s ON *.* TO %s".formatted(MariaDbBinlogs.replayPrivileges(server), loader.tempAccount()));
+            server.sql(
+                    monitor,
+                    "GRANT %s ON *.* TO %s".formatted(MariaDbBinlogs.replayPrivileges(server), loader.tempAccount()));
             Optional<ShippedBinlog> shipped = ShippedBinlog.of(dump);
             if (shipped.isPresent()) {
-                MariaDbBinlogs.replayShipped(loader, shipped.get().open(dump, until), original, stagingDatabase, monitor);
+                MariaDbBinlogs.replayShipped(
+                        loader, shipped.get().open(dump, until), original, stagingDatabase, monitor);
             } else {
                 MariaDbBinlogs.replay(loader, base, original, stagingDatabase, until.orElseThrow());
             }

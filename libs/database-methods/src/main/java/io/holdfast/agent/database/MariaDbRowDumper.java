@@ -78,9 +78,10 @@ final class MariaDbRowDumper extends BlockInputStream {
             String database,
             List<MariaDbTable> tables,
             boolean lockTables,
+            BinlogDumpPosition position,
             JobMonitor monitor)
             throws IOException {
-
+        position.beforeSnapshot(lockTables);
         MariaDbRowDumper rows = new MariaDbRowDumper(
                 server.client(database)
                         .and("--quick", "--unbuffered")
@@ -91,6 +92,7 @@ final class MariaDbRowDumper extends BlockInputStream {
                 tables);
         try {
             rows.out.append(rows.readLogPosition());
+            position.afterSnapshot();
             // Dumped after the snapshot began, so that no sequence lags behind the rows.
             ExternalProgram dumper = program.and("--no-data", "--skip-lock-tables");
             ExternalProgram before = dumper.and("--routines", "--skip-triggers");

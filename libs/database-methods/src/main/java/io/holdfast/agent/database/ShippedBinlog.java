@@ -53,7 +53,8 @@ record ShippedBinlog(boolean isMySql, long bytes) {
     /** Opens the log, which ends before the first transaction that was not committed before {@code until}. */
     InputStream open(StoredDump piece, Optional<Instant> until) throws IOException {
         long end = until.map(Instant::getEpochSecond).orElse(Long.MAX_VALUE);
-        return new BinlogEditingStream(new Joined(piece.folder(FOLDER).orElseThrow(ShippedBinlog::incomplete), bytes), Long.MAX_VALUE) {
+        return new BinlogEditingStream(
+                new Joined(piece.folder(FOLDER).orElseThrow(ShippedBinlog::incomplete), bytes), Long.MAX_VALUE) {
             private boolean isLate;
 
             @Override

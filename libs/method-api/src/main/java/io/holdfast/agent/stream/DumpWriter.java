@@ -1,7 +1,5 @@
 package io.holdfast.agent.stream;
 
-import java.util.function.Predicate;
-import io.holdfast.standard.CatalogRecord;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.piece.ChunkList;
 import io.holdfast.agent.piece.JobMonitor;
@@ -11,6 +9,7 @@ import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.Timestamp;
+import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Coverage;
 import java.io.ByteArrayInputStream;
@@ -27,6 +26,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Predicate;
 
 /** Writes the streams of one source into a folder of the piece. Not thread-safe. */
 public final class DumpWriter {

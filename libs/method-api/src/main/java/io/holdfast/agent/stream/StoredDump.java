@@ -1,6 +1,5 @@
 package io.holdfast.agent.stream;
 
-import java.util.ArrayList;
 import com.google.common.collect.ImmutableList;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Iterators;
@@ -30,6 +29,7 @@ import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -483,7 +483,8 @@ public final class StoredDump {
             contents.add(file(name).content());
             size += size(name);
         }
-        return new Content(new String(rootEntry.name(), StandardCharsets.UTF_8), Iterables.concat(contents), size, true);
+        return new Content(
+                new String(rootEntry.name(), StandardCharsets.UTF_8), Iterables.concat(contents), size, true);
     }
 
     /** Opens a file returned by {@link #entries}. */

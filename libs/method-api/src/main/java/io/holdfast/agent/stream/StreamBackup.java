@@ -1,7 +1,5 @@
 package io.holdfast.agent.stream;
 
-import java.util.function.Predicate;
-import io.holdfast.standard.CatalogRecord;
 import io.grpc.StatusRuntimeException;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.method.MethodRegistry;
@@ -19,6 +17,7 @@ import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Reference;
 import io.holdfast.standard.BackupRules;
+import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Identifier;
@@ -37,6 +36,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * A backup with dumps in it. Used once, by the job's thread.
@@ -238,7 +238,8 @@ public final class StreamBackup {
             String source, String name, PieceWriter writer, PieceWriter.Lane lane, JobStorage storage)
             throws IOException {
         int seconds = backup.order().getRunSeconds();
-        DumpWriter.Earlier earlier = (wanted, isWanted) -> findPreviousDump(wanted, isWanted, storage, writer.monitor());
+        DumpWriter.Earlier earlier =
+                (wanted, isWanted) -> findPreviousDump(wanted, isWanted, storage, writer.monitor());
         DumpWriter dump = new DumpWriter(new DumpWriter.Context(writer, lane, backup, source, earlier));
         writer.monitor().allowSilence(seconds > 0 ? Duration.ofSeconds(seconds) : BackupRules.RUN_LIMIT);
         writer.monitor().omissions().setBaseFolder(name.isEmpty() ? "" : Source.path(source));
@@ -256,7 +257,8 @@ public final class StreamBackup {
         }
     }
 
-    private Optional<StoredDump> findPreviousDump(String source, Predicate<CatalogRecord> isWanted, JobStorage storage, JobMonitor monitor)
+    private Optional<StoredDump> findPreviousDump(
+            String source, Predicate<CatalogRecord> isWanted, JobStorage storage, JobMonitor monitor)
             throws IOException {
         if (passes > 1) {
             monitor.warn("The storage lacks chunks, so " + source + " builds on no earlier backup");
@@ -273,7 +275,8 @@ public final class StreamBackup {
                     // has left
                 }
                 String root = piece.header().record().dataPiece();
-                if ((root.equals(source) || root.equals("/")) && isWanted.test(piece.header().record())) {
+                if ((root.equals(source) || root.equals("/"))
+                        && isWanted.test(piece.header().record())) {
                     Optional<StoredDump> found = StoredDump.find(
                             piece,
                             root.equals("/") ? Source.path(source) : "",
