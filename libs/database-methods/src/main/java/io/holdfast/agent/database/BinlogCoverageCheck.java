@@ -39,13 +39,13 @@ final class BinlogCoverageCheck {
 
     private static final String FOREIGN_CASCADE_QUERY = """
             SELECT HEX(table_name) FROM information_schema.referential_constraints
-            WHERE HEX(constraint_schema) = '%1$s' AND HEX(unique_constraint_schema) <> '%1$s'
+            WHERE HEX(constraint_schema) = '<hex>' AND HEX(unique_constraint_schema) <> '<hex>'
             AND CONCAT(update_rule, delete_rule) RLIKE 'CASCADE|SET' LIMIT 1\
             """;
 
     private static final String SEQUENCE_DEFAULT_QUERY = """
             SELECT HEX(table_name) FROM information_schema.columns
-            WHERE table_schema = _utf8mb4 x'%s' AND LOCATE('nextval(', column_default) LIMIT 1\
+            WHERE table_schema = _utf8mb4 x'<hex>' AND LOCATE('nextval(', column_default) LIMIT 1\
             """;
 
     private BinlogCoverageCheck() {}
@@ -127,13 +127,13 @@ final class BinlogCoverageCheck {
         String hexName = HexFormat.of().withUpperCase().formatHex(database.getBytes(StandardCharsets.UTF_8));
         List<String> numbered = server.isMySql()
                 ? List.of()
-                : server.queryNames(monitor, "", SEQUENCE_DEFAULT_QUERY.formatted(hexName));
+                : server.queryNames(monitor, "", SEQUENCE_DEFAULT_QUERY.replace("<hex>", hexName));
         if (!numbered.isEmpty()) {
             return Optional.of(
                     "table %s has a DEFAULT NEXTVAL, whose advance MariaDB does not always log. Call NEXTVAL in the INSERT or a trigger, or use AUTO_INCREMENT"
                             .formatted(numbered.getFirst()));
         }
-        return server.queryNames(monitor, "", FOREIGN_CASCADE_QUERY.formatted(hexName)).stream()
+        return server.queryNames(monitor, "", FOREIGN_CASCADE_QUERY.replace("<hex>", hexName)).stream()
                 .findFirst()
                 .map(
                         "a foreign key of table %s cascades from another database, which the binary log does not show. Make it RESTRICT"
