@@ -57,8 +57,10 @@ final class BinlogFollower {
             LogFile file = files.get(index);
             Optional<String> gap = Optional.empty();
             try (BinlogScanner scanner = new BinlogScanner(logs, matcher, file, offset)) {
-                while (commits.size() < MAX_BATCH_TRANSACTIONS
-                        && scanner.next().orElse(null) instanceof Transaction next) {
+                for (var found = scanner.next();
+                        found.isPresent() && commits.size() < MAX_BATCH_TRANSACTIONS;
+                        found = scanner.next()) {
+                    Transaction next = found.get();
                     monitor.checkCancelled();
                     long second = next.second() <= listed.getEpochSecond() ? next.second() : reached;
                     reached = Math.max(reached, second);
@@ -135,9 +137,9 @@ final class BinlogFollower {
         }
         Map<String, Transaction> found = new HashMap<>();
         try (BinlogScanner scanner = new BinlogScanner(logs, matcher, file, BinlogEventHead.FIRST_EVENT_OFFSET)) {
-            while (scanner.next().orElse(null) instanceof Transaction next) {
+            for (var next = scanner.next(); next.isPresent(); next = scanner.next()) {
                 monitor.checkCancelled();
-                track(next, found);
+                track(next.get(), found);
             }
         }
         found.forEach(preparedByXid::putIfAbsent);
