@@ -212,6 +212,32 @@ abstract class BinlogShippingContract extends DatabaseServers {
     }
 
     @Test
+    void aUserWithTheDocumentedPrivilegesContinuesACheckpoint() throws Exception {
+        String db = database();
+        sql("", """
+                CREATE USER backup@localhost; GRANT SELECT, SHOW VIEW, TRIGGER, EVENT, LOCK TABLES, EXECUTE ON %s.* TO backup@localhost;
+                GRANT SELECT ON mysql.* TO backup@localhost; GRANT %s ON *.* TO backup@localhost\
+                """.formatted(
+                        db,
+                        method().equals("mysql")
+                                ? "SHOW_ROUTINE, RELOAD, REPLICATION CLIENT"
+                                : "BINLOG MONITOR, SLAVE MONITOR"));
+        client.sh("cd agent/databases; (cat %1$s.conf; echo user = backup) > %1$s@backup.conf".formatted(method()));
+        String source = db + "?server:backup";
+        Backup dump = dump(source);
+        insert(db, "early");
+        Backup job = follow(source, List.of(() -> insert(db, "late")), dump).complete();
+        ByteString checkpoint = job.run().progress.stream()
+                .map(Progress::getCheckpoint)
+                .filter(id -> !id.isEmpty())
+                .findFirst()
+                .orElseThrow();
+        job.run().outcome = job.outcome().toBuilder().setPieceHeader(checkpoint).build();
+
+        assertThat(rows(follow(source, job).complete(), "")).isEqualTo("dumped,early,late");
+    }
+
+    @Test
     void anIdleDatabaseHasEveryMoment() throws Exception {
         String db = database();
         Backup job = follow(db, List.of(() -> {}, () -> {}, () -> {}), dump(db)).complete();
