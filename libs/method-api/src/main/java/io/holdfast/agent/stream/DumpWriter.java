@@ -10,6 +10,7 @@ import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.Timestamp;
+import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Coverage;
 import java.io.ByteArrayInputStream;
@@ -26,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Predicate;
 
 /** Writes the streams of one source into a folder of the piece. Not thread-safe. */
 public final class DumpWriter {
@@ -47,7 +49,7 @@ public final class DumpWriter {
 
     /** Finds the last dump of a source. */
     interface Earlier {
-        Optional<StoredDump> find(String source) throws IOException;
+        Optional<StoredDump> find(String source, Predicate<CatalogRecord> isWanted) throws IOException;
     }
 
     /** Finds this source's dump in any piece of the client. */
@@ -178,7 +180,12 @@ public final class DumpWriter {
 
     /** Like {@link #previousDump}, for another source whose piece the job order names. */
     public Optional<StoredDump> latestDump(String source) throws IOException {
-        return context.earlier().find(source);
+        return context.earlier().find(source, _ -> true);
+    }
+
+    /** Like {@link #previousDump()}, among the continuous pieces or among the others. */
+    public Optional<StoredDump> previousDump(boolean isContinuous) throws IOException {
+        return context.earlier().find(context.source(), piece -> Continuous.isOf(piece) == isContinuous);
     }
 
     /** Like {@link #previousDump}, in a piece of this client that the job order need not name. */

@@ -17,6 +17,7 @@ import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Reference;
 import io.holdfast.standard.BackupRules;
+import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Identifier;
@@ -35,6 +36,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 
 /**
  * A backup with dumps in it. Used once, by the job's thread.
@@ -245,7 +247,8 @@ public final class StreamBackup {
             String source, String name, PieceWriter writer, PieceWriter.Lane lane, JobStorage storage)
             throws IOException {
         int seconds = backup.order().getRunSeconds();
-        DumpWriter.Earlier earlier = wanted -> findPreviousDump(wanted, storage, writer.monitor());
+        DumpWriter.Earlier earlier =
+                (wanted, isWanted) -> findPreviousDump(wanted, isWanted, storage, writer.monitor());
         DumpWriter dump = new DumpWriter(new DumpWriter.Context(writer, lane, backup, source, earlier));
         if (passes <= 1) {
             dump.setOtherPieces(piece -> findDump(source, List.of(piece), storage, writer.monitor()));
@@ -266,7 +269,8 @@ public final class StreamBackup {
         }
     }
 
-    private Optional<StoredDump> findPreviousDump(String source, JobStorage storage, JobMonitor monitor)
+    private Optional<StoredDump> findPreviousDump(
+            String source, Predicate<CatalogRecord> isWanted, JobStorage storage, JobMonitor monitor)
             throws IOException {
         if (passes > 1) {
             monitor.warn("The storage lacks chunks, so " + source + " builds on no earlier backup");
@@ -288,7 +292,8 @@ public final class StreamBackup {
                     // has left
                 }
                 String root = piece.header().record().dataPiece();
-                if (root.equals(source) || root.equals("/")) {
+                if ((root.equals(source) || root.equals("/"))
+                        && isWanted.test(piece.header().record())) {
                     Optional<StoredDump> found = StoredDump.find(
                             piece,
                             root.equals("/") ? Source.path(source) : "",
