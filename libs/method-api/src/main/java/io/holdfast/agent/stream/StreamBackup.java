@@ -251,7 +251,7 @@ public final class StreamBackup {
                 (wanted, isWanted) -> findPreviousDump(wanted, isWanted, storage, writer.monitor());
         DumpWriter dump = new DumpWriter(new DumpWriter.Context(writer, lane, backup, source, earlier));
         if (passes <= 1) {
-            dump.setOtherPieces(piece -> findDump(source, List.of(piece), storage, writer.monitor()));
+            dump.setOtherPieces(piece -> findDump(source, List.of(piece), _ -> true, storage, writer.monitor()));
         }
         writer.monitor().allowSilence(seconds > 0 ? Duration.ofSeconds(seconds) : BackupRules.RUN_LIMIT);
         writer.monitor().omissions().setBaseFolder(name.isEmpty() ? "" : Source.path(source));
@@ -277,10 +277,15 @@ public final class StreamBackup {
             return Optional.empty();
         }
         List<ChunkId> pieces = WireCodec.chunkIds(backup.order().getBefore(), ClientResource.MOST_SOURCES);
-        return findDump(source, pieces, storage, monitor);
+        return findDump(source, pieces, isWanted, storage, monitor);
     }
 
-    private Optional<StoredDump> findDump(String source, List<ChunkId> pieces, JobStorage storage, JobMonitor monitor)
+    private Optional<StoredDump> findDump(
+            String source,
+            List<ChunkId> pieces,
+            Predicate<CatalogRecord> isWanted,
+            JobStorage storage,
+            JobMonitor monitor)
             throws IOException {
         var held = pieces.isEmpty() ? List.<ChunkId>of() : storage.knows(pieces);
         for (ChunkId id : pieces.stream().filter(held::contains).toList()) {

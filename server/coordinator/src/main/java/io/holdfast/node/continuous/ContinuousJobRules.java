@@ -46,6 +46,8 @@ record ContinuousJobRules(List<JobRecord> jobs, List<JobRecord> pieces, List<Job
 
     private static final Duration MAX_BASE_DELAY = Duration.ofDays(1);
 
+    private static final int MAX_BASES_PER_HOUR = 12;
+    private static final Duration MAX_BASE_TIME_PER_HOUR = Duration.ofMinutes(10);
     private static final Duration INITIAL_RETRY_DELAY = Duration.ofSeconds(5);
     private static final Duration MAX_RETRY_DELAY = Duration.ofMinutes(1);
 
@@ -188,7 +190,21 @@ record ContinuousJobRules(List<JobRecord> jobs, List<JobRecord> pieces, List<Job
         long pauseMillis = fruitless < (failedBase().isPresent() ? 1 : 2)
                 ? 0
                 : Math.min(INITIAL_BASE_DELAY.toMillis() << 2 * (fruitless - 1), MAX_BASE_DELAY.toMillis());
-        return now.toEpochMilli() - bases.getFirst().endedMicros() / 1000 >= pauseMillis;
+        return now.toEpochMilli() - bases.getFirst().endedMicros() / 1000 >= pauseMillis
+                && (WalSource.isBase(source) || hasFewBases(now));
+    }
+
+    /** An application may break its binary log every minute, and must not get a dump each time. */
+    private boolean hasFewBases(Instant now) {
+        long hourBefore = Micros.of(now.minus(Duration.ofHours(1)));
+        List<JobRecord> recent =
+                bases.stream().filter(job -> job.endedMicros() > hourBefore).toList();
+        return recent.stream()
+                                .filter(job -> Source.place(job.input()).equals(source))
+                                .count()
+                        < MAX_BASES_PER_HOUR
+                && (recent.size() < 2
+                        || recent.stream().mapToLong(JobRecord::workMillis).sum() < MAX_BASE_TIME_PER_HOUR.toMillis());
     }
 
     Optional<JobRecord> openJob() {

@@ -79,7 +79,6 @@ public final class ContinuousPlanner {
         ClusterState state = queries.state();
         List<JobRecord> before = NamedSourcePlanner.previousBackups(state, job, planned);
         order.setLevel(WalSource.isWal(source) ? Continuous.LEVEL : Continuous.ORDER_LEVEL)
-                .setEveryMoment(JobPlanner.clientOf(queries, job).view().continuous())
                 .setMinFiles(Source.isNamed(source) ? 0 : MissingSourceDetector.minFiles(state, job, source))
                 .setJudgedMicros(Math.max(
                         before.stream()

@@ -117,6 +117,7 @@ public final class JobOrderFactory {
                 .setExcludeCaches(rules.excludeCaches())
                 .setExcludeLarger(rules.excludeLarger().orElse(0L))
                 .setShipWal(!client.shippingServers().isEmpty())
+                .setEveryMoment(client.continuous())
                 .setSnapshot(rules.snapshot() == BackupRules.Snapshots.REQUIRED
                         || job.input().has(Source.SNAP))
                 .setSnapshotIfPossible(rules.snapshot() == BackupRules.Snapshots.WHERE_POSSIBLE

@@ -135,6 +135,7 @@ public final class UndoPlanner {
                 .clearExcludeLarger()
                 .clearSnapshot()
                 .clearShipWal()
+                .clearEveryMoment()
                 .clearBefore()
                 .clearMounted()
                 .setUndoOf(WireCodec.bytes(linkOf(copy).restore()));
