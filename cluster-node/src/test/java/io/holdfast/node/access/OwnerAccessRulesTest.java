@@ -20,6 +20,7 @@ import io.holdfast.node.rest.TestPki;
 import io.holdfast.node.state.ClientOwnership;
 import io.holdfast.node.state.OwnerJobLimits;
 import io.holdfast.node.state.TestCluster;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.OwnerResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Rights;
@@ -178,6 +179,13 @@ class OwnerAccessRulesTest {
         assertThatThrownBy(backUp).hasMessageContaining("60 jobs within a day");
         fixture.now = fixture.now.plus(Duration.ofHours(25));
         Assertions.assertThatCode(backUp).doesNotThrowAnyException();
+    }
+
+    @Test
+    void aContinuousJobDoesNotStandInTheWayOfAnOwnersBackup() {
+        fixture.cluster.backup(AccessFixture.WWW, 1, Continuous.LEVEL);
+        Assertions.assertThatCode(() -> bob.startBackup(new Requests.Backup("www", null, "full", null)))
+                .doesNotThrowAnyException();
     }
 
     @Test

@@ -63,6 +63,21 @@ class MariaDbLogsIT extends DatabaseServers {
     }
 
     @Test
+    void aSequenceThatTheLogMissesIsNotRestoredBehindItsRows() throws Exception {
+        maria(
+                "",
+                "CREATE DATABASE counted; USE counted; CREATE SEQUENCE s; CREATE TABLE t (id INT DEFAULT NEXTVAL(s))");
+        Backup first = client.backup("mariadb://counted").complete();
+        maria("counted", "INSERT INTO t VALUES (); ALTER TABLE t ALTER id DROP DEFAULT");
+        Instant inserted = moment();
+        Backup second = client.after(first, "mariadb://counted").complete();
+
+        assertThat(failed(client.restore(second, "mariadb://counted2?until:" + inserted)))
+                .contains("log");
+        assertThat(maria("", "SHOW DATABASES LIKE 'counted2'")).isEmpty();
+    }
+
+    @Test
     void aBackupHoldsNoRowOfTheNeighbour() throws Exception {
         maria("", "CREATE DATABASE his; CREATE TABLE his.t (v TEXT); CREATE DATABASE hers");
         Backup first = client.backup("mariadb://his").complete();

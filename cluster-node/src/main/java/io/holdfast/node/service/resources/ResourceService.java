@@ -18,6 +18,7 @@ import io.holdfast.node.init.Invitation;
 import io.holdfast.node.init.KeyringSlots;
 import io.holdfast.node.init.RetiredDomainKeys;
 import io.holdfast.node.init.SsoConfig;
+import io.holdfast.node.jobs.ContinuousPlanner;
 import io.holdfast.node.methods.MethodPushService;
 import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.node.retention.GcCoordinator;
@@ -132,6 +133,7 @@ public record ResourceService(
         requireUniqueCatalogAddress(stateStore.state(), resource);
         requireValidSyntax(stateStore.state(), resource);
         requireKeyRules(stateStore.state(), resource);
+        ContinuousPlanner.requireWithinLimit(stateStore.state(), resource);
         requireValidPool(stateStore.state(), resource);
         if (resource.type() == Resource.Type.CLIENT) {
             ClusterState now = stateStore.state();
@@ -477,6 +479,7 @@ public record ResourceService(
                 requireUniqueCatalogAddress(trial.state(), next);
                 requireValidSyntax(now, next);
                 requireKeyRules(trial.state(), next);
+                ContinuousPlanner.requireWithinLimit(trial.state(), next);
                 trial.apply(what, new StateCommand.PutResource(next, view.version()), refused);
             } catch (ApiException e) {
                 refused.add(refusal(what, e));

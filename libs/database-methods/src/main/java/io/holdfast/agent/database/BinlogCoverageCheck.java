@@ -124,6 +124,13 @@ final class BinlogCoverageCheck {
             return Optional.of(
                     "the server logs its name as %s. Write it so in the source".formatted(Letters.lower(database)));
         }
+        return findUnloggedChanges(server, database, monitor)
+                .or(() -> findUnset(settings, List.of("binlog_alter_two_phase = OFF")));
+    }
+
+    /** Returns what in a database's schema changes it without a trace in the log, so that a replay would give other data. */
+    static Optional<String> findUnloggedChanges(MariaDbClientRunner server, String database, JobMonitor monitor)
+            throws IOException {
         String hexName = HexFormat.of().withUpperCase().formatHex(database.getBytes(StandardCharsets.UTF_8));
         List<String> numbered = server.isMySql()
                 ? List.of()
@@ -137,8 +144,7 @@ final class BinlogCoverageCheck {
                 .findFirst()
                 .map(
                         "a foreign key of table %s cascades from another database, which the binary log does not show. Make it RESTRICT"
-                                ::formatted)
-                .or(() -> findUnset(settings, List.of("binlog_alter_two_phase = OFF")));
+                                ::formatted);
     }
 
     private static Optional<String> findUnset(Map<String, String> settings, List<String> required) {

@@ -61,6 +61,9 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
         }
         Map<String, String> settings = BinlogCoverageCheck.settings(server, monitor);
         Optional<String> problem = findProblem(server, settings, database, monitor);
+        if (problem.isEmpty()) {
+            problem = BinlogCoverageCheck.findUnloggedChanges(server, database, monitor);
+        }
         problem.ifPresent(why -> monitor.say("logs", "none are kept: " + why));
         return problem.isEmpty() ? Optional.of(new MariaDbBinlogs(server, folderOf(settings))) : Optional.empty();
     }
@@ -230,6 +233,10 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
         StoredDump logs = PitrLogs.logsAfter(base);
         if (!from.matches() || !logs.names().contains(from.group(1))) {
             throw new JobFailed("This backup lacks its first log");
+        }
+        Optional<String> unlogged = BinlogCoverageCheck.findUnloggedChanges(loader, copy, monitor);
+        if (unlogged.isPresent()) {
+            throw new JobFailed("The logs cannot be replayed: " + unlogged.get());
         }
         BinlogTimeFilter timeFilter = new BinlogTimeFilter(original, until, monitor::warn);
         List<BinlogTimeFilter.Log> scanned = new ArrayList<>();

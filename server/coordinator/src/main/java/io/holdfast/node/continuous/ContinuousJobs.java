@@ -37,6 +37,7 @@ import io.holdfast.replication.state.ReplicationStatus;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Job;
@@ -455,6 +456,10 @@ public final class ContinuousJobs {
     private static Optional<String> reasonToWait(ClusterState state, Client client, Site machine, String source) {
         if (WalSource.isBase(source)) {
             return Optional.empty();
+        }
+        if (ContinuousPlanner.sourcesOf(state, client).indexOf(source) >= ClientResource.MAX_CONTINUOUS_SOURCES) {
+            return Optional.of("the client has more than %d continuous sources. Name its guests one by one"
+                    .formatted(ClientResource.MAX_CONTINUOUS_SOURCES));
         }
         if (!MachinesInService.of(state, client.id())
                 .unconfirmedSources(List.of(source), machine, Long.MAX_VALUE)

@@ -10,7 +10,12 @@ import io.holdfast.node.state.BackupMarks;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.OwnerPortalData;
 import io.holdfast.node.state.TestCluster;
+import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Continuous;
+import io.holdfast.standard.Coverage;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Retention;
 import io.holdfast.standard.Site;
 import java.time.Duration;
@@ -86,10 +91,32 @@ class MarkedBackupsTest {
         return SiteRetentionPlan.of(pieces, cluster.now(), true, Site.LOCAL).verdicts().stream()
                 .map(verdict -> ExpiryPostponement.apply(
                         rows.get(ids.indexOf(verdict.piece().id())), marks(), verdict, 0, Duration.ZERO, cluster.now()))
+                .map(verdict -> grouping.keepLastDay(
+                        rows.get(ids.indexOf(verdict.piece().id())), verdict, cluster.now()))
                 .filter(verdict -> !verdict.keepingSites().isEmpty())
                 .map(verdict -> ids.indexOf(verdict.piece().id()))
                 .sorted()
                 .toList();
+    }
+
+    @Test
+    void continuousBackupsOutliveTheirPolicyForADay() {
+        cluster.set(TestCluster.CRIT, Map.of(ClientResource.CONTINUOUS_KEY, "true"));
+        rows.clear();
+        for (int number = 11; number <= 16; number++) {
+            JobRecord job = cluster.backup(TestCluster.CRIT, number, Continuous.LEVEL);
+            rows.add(cluster.complete(
+                            job,
+                            7,
+                            Map.of(
+                                    Coverage.FIELD,
+                                    Coverage.at(Micros.toInstant(job.openedMicros()))
+                                            .text()))
+                    .row()
+                    .orElseThrow());
+            cluster.pass(Duration.ofHours(6));
+        }
+        assertThat(kept()).containsExactly(2, 3, 4, 5);
     }
 
     @Test

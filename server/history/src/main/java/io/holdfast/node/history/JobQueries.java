@@ -197,6 +197,7 @@ public final class JobQueries {
             return state.jobsOf(job.client()).stream()
                     .filter(other -> other.row().isPresent()
                             && !other.isUndoCopy()
+                            && !other.isContinuous()
                             && source(other).equals(source(job)))
                     .findFirst();
         }
@@ -213,6 +214,7 @@ public final class JobQueries {
     public int consecutiveFailures(JobRecord job) {
         return (int) state.jobsOf(job.client()).stream()
                 .filter(other -> other.kind().equals(job.kind()) && other.openedMicros() <= job.openedMicros())
+                .filter(other -> other.isContinuous() == job.isContinuous())
                 .takeWhile(other -> outcome(other).equals("failed"))
                 .count();
     }

@@ -13,6 +13,7 @@ import io.holdfast.node.state.TestCluster;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.RestoreSpec;
 import java.time.Duration;
 import java.util.Map;
@@ -76,6 +77,14 @@ class JobQueriesTest {
         JobRecord second = cluster.backup(CRIT, 2);
         assertThat(rows().row(second, read(250)).part()).isEqualTo(0.25);
         assertThat(rows().row(second, read(1001)).part()).isNull();
+    }
+
+    @Test
+    void continuousJobsBetweenFailedBackupsDoNotEndTheirRun() {
+        cluster.end(cluster.backup(CRIT, 1), JobState.FAILED, "no");
+        cluster.complete(cluster.backup(CRIT, 2, Continuous.LEVEL));
+        JobRecord last = cluster.end(cluster.backup(CRIT, 3), JobState.FAILED, "no");
+        assertThat(rows().consecutiveFailures(last)).isEqualTo(2);
     }
 
     private static JobView.Progress read(long bytes) {

@@ -1,6 +1,7 @@
 package io.holdfast.node.jobs;
 
 import io.holdfast.agent.proto.v1.BackupOrder;
+import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.state.BackupMarks;
 import io.holdfast.node.state.FoundGuests;
@@ -13,6 +14,7 @@ import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Job;
+import io.holdfast.standard.Resource;
 import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
@@ -25,7 +27,38 @@ import java.util.UUID;
 /** Plans {@link Continuous} jobs: what they follow, what they build on, and what their orders say. Pure. */
 public final class ContinuousPlanner {
 
+    /**
+     * Each source leaves a job an hour. Its checkpoints are collected only while the cluster state still has that job, which must
+     * therefore outlast the two marks that lie a day apart.
+     */
+    private static final int MAX_SOURCES = ClusterState.MAX_JOBS / 40;
+
     private ContinuousPlanner() {}
+
+    /** @throws ApiException REFUSED if a client's new settings would give the cluster too many continuous sources */
+    public static void requireWithinLimit(ClusterState state, Resource written) {
+        if (written.type() != Resource.Type.CLIENT
+                || !ClientResource.of(written).continuous()) {
+            return;
+        }
+        StateQueries queries = StateQueries.of(state);
+        int added = ClientResource.of(written).continuousSources().size()
+                - queries.client(written.id())
+                        .map(old -> old.view().continuousSources().size())
+                        .orElse(0);
+        if (added > 0
+                && added
+                                + queries.clients().stream()
+                                        .mapToInt(client ->
+                                                sourcesOf(state, client).size())
+                                        .sum()
+                        > MAX_SOURCES) {
+            throw ApiException.refused(
+                    "Refused client '%s': a cluster protects at most %d sources continuously"
+                            .formatted(written.name(), MAX_SOURCES),
+                    "Set --continuous=false for it, or for another client");
+        }
+    }
 
     /** A client's continuous sources, with the guests that are present in place of a pattern. */
     public static List<String> sourcesOf(ClusterState state, StateQueries.Client client) {

@@ -27,7 +27,7 @@ public final class OwnerJobLimits {
      */
     public static Optional<ApiException> refusal(String client, List<JobRecord> others, String kind, Instant now) {
         if (others.stream()
-                .anyMatch(job -> job.state() == JobState.OPEN && job.kind().equals(kind))) {
+                .anyMatch(job -> job.state() == JobState.OPEN && job.kind().equals(kind) && !job.isContinuous())) {
             return Optional.of(
                     ApiException.refused("A " + kind + " of " + client + " is running", "Wait until it has ended"));
         }

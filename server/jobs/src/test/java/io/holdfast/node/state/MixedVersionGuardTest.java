@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.UndoCopy;
 import java.util.Map;
@@ -21,6 +22,19 @@ class MixedVersionGuardTest {
         assertThatThrownBy(() -> new MixedVersionGuard(() -> Map.of("d1", "0.4.0")).requireSupported(put))
                 .hasMessageContaining("hook shop: it needs 0.5 on every node");
         new MixedVersionGuard(() -> Map.of("d1", "0.5")).requireSupported(put);
+    }
+
+    @Test
+    void continuousProtectionWaitsForTheLastNode() {
+        Resource client = TestCluster.create()
+                .set(TestCluster.CRIT, Map.of(ClientResource.CONTINUOUS_KEY, "true"))
+                .state()
+                .resource(TestCluster.CRIT)
+                .orElseThrow()
+                .resource();
+        StateCommand put = new StateCommand.PutResource(client, StateCommand.ANY_VERSION);
+        assertThatThrownBy(() -> new MixedVersionGuard(() -> Map.of("d1", "0.4.0")).requireSupported(put))
+                .hasMessageContaining("continuous protection: it needs 0.5 on every node");
     }
 
     @Test
