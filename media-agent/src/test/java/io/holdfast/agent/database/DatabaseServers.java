@@ -1,5 +1,6 @@
 package io.holdfast.agent.database;
 
+import io.holdfast.agent.proto.v1.JobOrder;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.agent.database.ClientMachine.Backup;
@@ -113,6 +114,15 @@ abstract class DatabaseServers {
         Instant moment = Instant.now().plusSeconds(1).truncatedTo(ChronoUnit.SECONDS);
         Waits.await().until(() -> Instant.now().isAfter(moment.plusMillis(50)));
         return moment;
+    }
+
+    /** The backup of a folder that has the files of a dump. */
+    static Backup ofFiles(String folder) throws IOException {
+        // Small files of one owner would share a chunk, which streams never do.
+        client.sh("for file in $(find " + folder + " -type f); do chown $((n += 1)) $file; done");
+        JobOrder order =
+                client.fixture.backupOrder(client.dir.resolve(folder), "full").build();
+        return new Backup(order, client.fixture.run(order)).complete();
     }
 
     static void assertNothingIsLeft() throws IOException {

@@ -111,13 +111,4 @@ abstract class WalServers extends DatabaseServers {
             return restored.sql(database, query);
         }
     }
-
-    /** The backup of a folder that has the files of a dump. */
-    static Backup ofFiles(String folder) throws IOException {
-        // Small files of one owner would share a chunk, which streams never do.
-        client.sh("for file in $(find " + folder + " -type f); do chown $((n += 1)) $file; done");
-        JobOrder order =
-                client.fixture.backupOrder(client.dir.resolve(folder), "full").build();
-        return new Backup(order, client.fixture.run(order)).complete();
-    }
 }

@@ -1,5 +1,6 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.chunk.ClientKeys;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -193,8 +194,12 @@ class FolderStatesIT {
     }
 
     private Map<String, String> restored(PieceHeader piece, Instant moment) throws Exception {
+        return TreeDigest.of(restore(piece, jobs.keys, moment));
+    }
+
+    private Path restore(PieceHeader piece, ClientKeys keys, Instant moment) throws Exception {
         Path target = dir.resolve("restored" + restores++);
-        PieceKey key = header -> header.open(jobs.keys);
+        PieceKey key = header -> header.open(keys);
         var spec = new RestoreJob.Spec(
                 UUID.randomUUID(),
                 piece.record().piece(),
@@ -207,7 +212,7 @@ class FolderStatesIT {
                         .run()
                         .errors())
                 .isZero();
-        return TreeDigest.of(target);
+ return target;
     }
 
     private void assertEveryMomentRestores(PieceHeader piece) throws Exception {
@@ -257,7 +262,30 @@ class FolderStatesIT {
     }
 
     @Test
-    void everyStateOfTwoJobsIsTheSourceAsItWas_afterOneWalk() throws Exception {
+    void everyStateOfTheFrozenSampleRestores() throws Exception {
+        sh("tar -xf %s/ops/frozen/samples/states-0.5.tar.zst".formatted(System.getProperty("holdfast.sources")));
+        ClientKeys keys = ClientKeys.parse(Files.readAllBytes(source.resolve("keys")));
+        JobStorage storage = jobs.storage.begin(keys.client());
+        try (Stream<Path> frames = Files.list(source.resolve("frames"))) {
+            for (Path frame : frames.sorted().toList()) {
+                storage.put(Files.readAllBytes(frame));
+            }
+        }
+        byte[] frame = Files.readAllBytes(source.resolve("piece"));
+        var _ = storage.commit(frame);
+        PieceHeader piece = PieceHeader.parse(frame);
+        Coverage coverage = Coverage.of(piece.record().optional()).orElseThrow();
+
+        List<String> states = new ArrayList<>();
+        for (Instant at = coverage.from(); coverage.has(at); at = at.plusSeconds(1)) {
+            Path target = restore(piece, keys, at);
+            states.add(Files.readString(target.resolve("a")).strip() + (Files.exists(target.resolve("moved/kept")) ? " moved" : ""));
+        }
+        assertThat(states.stream().distinct())
+                .containsExactly("one", "two", "three moved", "four moved", "five moved", "six moved");
+    }
+
+    @Test void everyStateOfTwoJobsIsTheSourceAsItWas_afterOneWalk() throws Exception {
         PieceHeader first = follow(
                 this::changeAtRandom,
                 () -> {},

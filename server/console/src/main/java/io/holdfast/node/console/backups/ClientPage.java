@@ -179,14 +179,14 @@ public record ClientPage(
                 .filter(need -> need.kind().matches(kinds) && need.subject().equals("client " + resource.name()));
     }
 
-    /** Describes the time range to which a WAL backup can restore. */
+    /** Describes the time range to which a continuous backup can restore. */
     public String walRange(PieceView backup) {
         return Coverage.of(backup.optional())
                 .map(range -> "any moment from %s to %s"
                         .formatted(
                                 PageFormat.timestamp(Moment.at(range.from())),
                                 PageFormat.timestamp(Moment.at(range.until()))))
-                .orElse("WAL");
+                .orElse("continuous");
     }
 
     /** Describes a backup's new data and changed files, as far as they are known. */
