@@ -2,7 +2,7 @@ package io.holdfast.chaos.lifecycle;
 
 import org.jspecify.annotations.Nullable;
 
-/** A backup in the model. For a client that ships WAL, each stored state counts as one. */
+/** A backup in the model. For a continuous client, each stored state counts as one. */
 final class Backup {
 
     final Model.Fact made;

@@ -113,10 +113,7 @@ final class Checks {
         Commands.require(command.find(), "'holdfast status' names no restore of " + newest);
         Path target = live.emptyScratchFolder();
         run.commands.must(
-                "restore",
-                List.of(command.group(1).replace("'", "").split(" ")),
-                "--target",
-                live.client.id.kind.target(target));
+                "restore", List.of(command.group(1).replace("'", "").split(" ")), "--target", live.target(target));
         live.requireData(target, Set.of(newest.data));
         return target;
     }
@@ -125,7 +122,7 @@ final class Checks {
     void choices(LiveClient live, boolean everything) throws Exception {
         ClientModel client = live.client;
         if (client.id.shipsWal()) {
-            live.awaitWal();
+            live.awaitShipped();
             restore(live, "default", client.latest(), live.latest());
             return;
         }
@@ -139,12 +136,13 @@ final class Checks {
             restore(live, "last-clean", client.lastClean(), live.latest(), "--last-clean");
         }
         List<Backup> moments = history.stream()
+                .filter(live::hasMoment)
                 .filter(backup -> client.at(backup).required()
                         && (!backup.confirmed || !client.at(backup).equals(client.latest())))
                 .toList();
         if (!moments.isEmpty()) {
             Backup moment = moments.get(run.step() % moments.size());
-            restore(live, "at", client.at(moment), live.latest(), "--at", live.timeOf(moment));
+            restore(live, "at", client.at(moment), live.latest(), live.momentOf(moment));
         }
     }
 
@@ -169,7 +167,7 @@ final class Checks {
         Optional<Path> restored = Commands.retry(Commands.PATIENCE, () -> {
             Path target = live.emptyScratchFolder();
             Commands.Result result =
-                    run.commands.attempt("restore", List.of(selection), "--target", live.client.id.kind.target(target));
+                    run.commands.attempt("restore", List.of(selection), "--target", live.target(target));
             if (expected.required()) {
                 result.orFail();
             }

@@ -7,6 +7,8 @@ enum Client {
     APP(SourceKind.FILES),
     WEB(SourceKind.FILES),
     LAPTOP(SourceKind.FILES),
+    UPLOADS(SourceKind.FILES),
+    LEDGER(SourceKind.MARIADB),
     DB(SourceKind.POSTGRES),
     VM(SourceKind.DISK),
     WIKI(SourceKind.SQLITE),
@@ -24,7 +26,7 @@ enum Client {
     }
 
     boolean hasStandIn() {
-        return this == APP || this == DB || this == ORDERS || this == CRM;
+        return this == APP || this == ORDERS || this == CRM || isContinuous();
     }
 
     /** Whether each machine has a database server, with its data in a folder of its own. */
@@ -51,6 +53,15 @@ enum Client {
 
     boolean shipsWal() {
         return kind == SourceKind.POSTGRES;
+    }
+
+    /** Whether its writes are stored without a backup, as WAL or by {@code --continuous}. */
+    boolean isContinuous() {
+        return shipsWal() || this == UPLOADS || this == LEDGER;
+    }
+
+    boolean shipsBinlog() {
+        return isContinuous() && kind == SourceKind.MARIADB;
     }
 
     @Override

@@ -120,7 +120,12 @@ final class ClientModel {
 
     void write() {
         machines.change(machine(), data().with(Set.of(model.nextNumber())));
-        if (id.shipsWal() && isConfirmed()) {
+        storeState();
+    }
+
+    /** Only the machine in service is followed. */
+    private void storeState() {
+        if (id.isContinuous() && isConfirmed()) {
             backUp();
         }
     }
@@ -198,13 +203,14 @@ final class ClientModel {
         confirm();
     }
 
-    void rollBack() {
-        restore(machine(), newestData());
-    }
-
-    void rollBackWithoutUndo() {
-        machines.change(machine(), newestData());
-        forgetRestore();
+    void rollBack(Backup to, boolean withUndo) {
+        if (withUndo) {
+            restore(machine(), to.data);
+        } else {
+            machines.change(machine(), to.data);
+            forgetRestore();
+        }
+        storeState();
     }
 
     /** A restore that has only added files has no undo. */
@@ -232,6 +238,7 @@ final class ClientModel {
                 lastRestore = new Restore(machine(), lastRestore.before(), data(), Service.LEFT);
             }
         }
+        storeState();
     }
 
     void forgetRestore() {
@@ -326,6 +333,9 @@ final class ClientModel {
 
     /** Notes what may expire now. Before an attack only bad backups may, until a later backup is marked good. */
     void applyRetention() {
+        if (id.isContinuous()) {
+            return; // each state of the last day stays
+        }
         List<Backup> own = history().stream().filter(backup -> !backup.imported).toList();
         int newer = 0;
         int newerConfirmed = 0;
@@ -359,9 +369,11 @@ final class ClientModel {
                 .toList();
     }
 
-    /** The backups that must be listed, and restore by their ids. */
+    /** The backups that must be listed, and restore by their ids. A continuous client also has backups that start by themselves, and displace these. */
     List<Backup> kept() {
-        return id.shipsWal() ? List.of() : backups.stream().filter(this::isKept).toList();
+        return id.isContinuous()
+                ? List.of()
+                : backups.stream().filter(this::isKept).toList();
     }
 
     private boolean isKept(Backup backup) {
@@ -379,7 +391,7 @@ final class ClientModel {
         return backups.stream().anyMatch(backup -> backup.data.encrypted() || backup.badMark != null);
     }
 
-    /** The result of the default restore, which includes shipped WAL. */
+    /** The result of the default restore, which includes continuous states. */
     Expected latest() {
         return chooseUnlessTainted(history());
     }

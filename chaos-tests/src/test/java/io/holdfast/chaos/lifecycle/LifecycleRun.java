@@ -95,11 +95,13 @@ final class LifecycleRun implements AutoCloseable {
         forEach(model.clients().stream().filter(ClientModel::isUp).toList(), "restorable", live -> {
             Client client = live.client.id;
             boolean isAffected = done.client() == null || done.client() == client;
+            live.noteNewestState();
             if (everything || isAffected) {
                 checks.writes(live, last);
                 checks.lateBackups(live);
             }
-            if (everything || (isAffected && !client.shipsWal())) {
+            // A restore ends a continuous job, and the product allows only so many in an hour.
+            if (everything || (client.isContinuous() ? done.client() == client && !client.shipsWal() : isAffected)) {
                 checks.choices(live, everything);
             }
             if (last) {
@@ -127,9 +129,9 @@ final class LifecycleRun implements AutoCloseable {
         return leftOut.contains(client.id);
     }
 
-    /** Waits until each site that runs has all backups and WAL. */
+    /** Waits until each site that runs has all backups and continuous states. */
     void awaitStored() throws Exception {
-        forEach(model.clients(), "wal", LiveClient::awaitWal);
+        forEach(model.clients(), "shipped", LiveClient::awaitShipped);
         if (cluster.bothRun()) {
             cluster.awaitProtected();
         }

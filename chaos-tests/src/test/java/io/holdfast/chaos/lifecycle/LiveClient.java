@@ -33,6 +33,10 @@ final class LiveClient {
     private final Commands commands;
     private final SourceServers servers;
     private final Map<Backup, Stored> stored = new HashMap<>();
+
+    /** For a continuous client, a second that was shown as stored while each state was the newest. */
+    private final Map<Backup, Instant> shown = new HashMap<>();
+
     private String name;
 
     /** The name at the last enrolment, which the agents' folders keep. */
@@ -70,8 +74,22 @@ final class LiveClient {
         return stored.get(backup).id();
     }
 
-    Instant timeOf(Backup backup) {
-        return stored.get(backup).second();
+    boolean hasMoment(Backup backup) {
+        return !client.id.isContinuous() || shown.containsKey(backup);
+    }
+
+    /** The option by which a restore asks for a backup's data by its time. */
+    List<Object> momentOf(Backup backup) {
+        return List.of(
+                client.id.shipsBinlog() ? "--until" : "--at",
+                client.id.isContinuous()
+                        ? shown.get(backup)
+                        : stored.get(backup).second());
+    }
+
+    /** The {@code --target} of a copy. Only a server can replay a binary log. */
+    String target(Path scratch) {
+        return client.id.shipsBinlog() ? "mariadb://copy?trusted" : kind.target(scratch);
     }
 
     String source() {
@@ -131,8 +149,8 @@ final class LiveClient {
         if (client.id.roams()) {
             options.add("--roaming");
         }
-        if (client.id.shipsWal()) {
-            options.add("--ship-wal");
+        if (client.id.isContinuous()) {
+            options.add(client.id.shipsWal() ? "--ship-wal" : "--continuous");
         }
         commands.must("client", "add", name, "--source", source(), options, cluster.passphrase());
         if (client.id.shipsWal()) {
@@ -213,10 +231,10 @@ final class LiveClient {
         cluster.processes.discard(List.of("agent-" + agent(machine)));
     }
 
-    /** Starts the machine that the client's name now refers to. Only a PostgreSQL client's other machine goes on running. */
+    /** Starts the machine that the client's name now refers to. */
     void switchMachine() throws Exception {
         Site machine = client.machine();
-        if (!client.id.shipsWal()) {
+        if (!runsBothMachines()) {
             stopAgent(machine.other());
         }
         if (takesTurns() && mounted != machine) {
@@ -230,8 +248,13 @@ final class LiveClient {
         startAgent(machine);
     }
 
+    /** Whether the other machine goes on running, so that its log could be taken for the right one. */
+    private boolean runsBothMachines() {
+        return client.id.isContinuous() && client.id.hasServers();
+    }
+
     void returnMachine(Site machine) throws IOException {
-        if (client.id.shipsWal()) {
+        if (runsBothMachines()) {
             startAgent(machine);
         }
     }
@@ -243,7 +266,7 @@ final class LiveClient {
 
     void write(Site machine) throws IOException {
         kind.write(folderOf(machine), client.dataOf(machine));
-        expectWal();
+        expectShipping();
     }
 
     void writeAndBackUp(Backup backup) throws Exception {
@@ -272,7 +295,7 @@ final class LiveClient {
         Instant second = Instant.parse(job.at("/started/iso").asText()).truncatedTo(ChronoUnit.SECONDS);
         stored.put(backup, new Stored(job.path("piece").asText(), second));
         nextBackup = second.plusSeconds(1);
-        expectWal();
+        expectShipping();
     }
 
     /** The backup of a laptop that is away would be made up later, unknown to the model. */
@@ -285,29 +308,45 @@ final class LiveClient {
         });
     }
 
-    private void expectWal() {
-        if (client.id.shipsWal() && client.isConfirmed()) {
+    private void expectShipping() {
+        if (client.id.isContinuous() && client.isConfirmed()) {
             unshippedCommit = Instant.now();
         }
     }
 
     /** Waits until the RPO shown includes the last commit, at each site that runs. */
-    void awaitWal() throws Exception {
-        if (unshippedCommit == null) {
-            return;
+    void awaitShipped() throws Exception {
+        if (unshippedCommit != null) {
+            awaitShown(cluster.bothRun() ? "protectedSeconds" : "storedSeconds");
+            unshippedCommit = null;
         }
-        String field = cluster.bothRun() ? "protectedSeconds" : "storedSeconds";
-        Commands.retry(Commands.PATIENCE.multipliedBy(2), () -> {
+    }
+
+    /** Finds a second at which a later restore must give the newest state. */
+    void noteNewestState() throws Exception {
+        Backup newest = client.newest().orElseThrow();
+        if (unshippedCommit != null && !client.id.shipsWal() && !shown.containsKey(newest)) {
+            shown.put(newest, awaitShown("storedSeconds"));
+        }
+    }
+
+    /** Waits until an age in {@code client list} includes the last commit, and returns the second that it means. */
+    private Instant awaitShown(String field) throws Exception {
+        return Commands.retry(Commands.PATIENCE.multipliedBy(2), () -> {
             long commitAgeMillis =
                     Duration.between(unshippedCommit, Instant.now()).toMillis();
-            JsonNode clients = commands.json("client", "list");
-            JsonNode age = clients.findPath(field);
+            JsonNode status = commands.json("client", "list")
+                    .valueStream()
+                    .filter(listed -> listed.path("name").asText().equals(name))
+                    .findFirst()
+                    .orElseThrow(() -> new AssertionError("it is not listed"))
+                    .path("wal");
+            JsonNode age = status.findPath(field);
+            long ageMillis = Math.round(age.asDouble() * 1000);
             Commands.require(
-                    age.isNumber() && age.asDouble() * 1000 < commitAgeMillis,
-                    "the last commit is not shipped: " + clients.findValues("wal"));
-            return null;
+                    age.isNumber() && ageMillis < commitAgeMillis, "the last commit is not shipped: " + status);
+            return Instant.now().minusMillis(ageMillis).truncatedTo(ChronoUnit.SECONDS);
         });
-        unshippedCommit = null;
     }
 
     void importArchive(Backup backup) throws Exception {
@@ -339,10 +378,15 @@ final class LiveClient {
         requireMachines();
     }
 
-    /** @param written the data that the machine gets first */
-    void rollBack(Data written, String... options) throws Exception {
+    /** @param written the data that the machine gets first, and that a continuous client may store at once */
+    void rollBack(Data written, Backup to, boolean withUndo) throws Exception {
         kind.write(folder(), written);
-        restore(kind.overwrite(folder()), client.id.hasFiles() ? List.of("--delete") : List.of(), List.of(options));
+        restore(
+                kind.overwrite(folder()),
+                client.id.hasFiles() ? List.of("--delete") : List.of(),
+                withUndo ? List.of() : List.of("--no-undo"),
+                client.id.isContinuous() ? momentOf(to) : List.of());
+        expectShipping();
         requireMachines();
     }
 
@@ -353,6 +397,7 @@ final class LiveClient {
 
     void undo() throws Exception {
         noteUndoable(commands.eventually("undo", undoable, "--json").json());
+        expectShipping();
         requireMachines();
     }
 
@@ -374,7 +419,12 @@ final class LiveClient {
     }
 
     void requireData(Path restored, Set<Data> anyOf) throws IOException {
-        require("", kind.read(restored), anyOf);
+        require(
+                "",
+                client.id.shipsBinlog()
+                        ? SourceServers.mariaDb(folder(), "USE copy; " + SourceKind.SELECT + "; DROP DATABASE copy")
+                        : kind.read(restored),
+                anyOf);
     }
 
     private void require(String where, String contents, Set<Data> anyOf) {

@@ -70,6 +70,20 @@ class ModelTest {
         assertThat(db.latest()).isEqualTo(only(atDr));
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"uploads", "ledger"})
+    void aContinuousClientKeepsEachWriteOfTheMachineInService(String name) {
+        play("add:X write:X".replace("X", name));
+        ClientModel client = model.clients().getFirst();
+        Backup first = client.history().getLast();
+        play("write:X write:X".replace("X", name));
+        Data last = client.data();
+        play("failover write:" + name);
+
+        assertThat(client.latest()).isEqualTo(only(last));
+        assertThat(client.at(first)).isEqualTo(only(first.data));
+    }
+
     @Test
     void factsOfASplitAreUnknownAtDrUntilTheReturn() {
         play("add:web");

@@ -26,7 +26,7 @@ record Operation(
         CLIENT,
         /** Every client. */
         CLUSTER,
-        /** Every client, with its WAL. That restore ends the running WAL job, so not every step has it. */
+        /** Every client, also the continuous ones. Their restore ends the running job, so not every step has it. */
         DISASTER
     }
 

@@ -45,7 +45,7 @@ final class Operations {
 
     private static List<Operation> data() {
         return List.of(
-                onClient("write", 9, "add a file, row or block", ClientModel::isUp, client -> {
+                onClient("write", 12, "add a file, row or block", ClientModel::isUp, client -> {
                     client.write();
                     return run -> run.live(client).write();
                 }),
@@ -121,18 +121,13 @@ final class Operations {
                         9,
                         "write, and restore the newest backup exactly over that",
                         Operations::canRollBack,
-                        client -> {
-                            client.write();
-                            Data written = client.data();
-                            client.rollBack();
-                            return run -> run.live(client).rollBack(written);
-                        }),
-                onClient("give-up", 1, "the same with --no-undo", Operations::canRollBack, client -> {
-                    client.write();
-                    Data written = client.data();
-                    client.rollBackWithoutUndo();
-                    return run -> run.live(client).rollBack(written, "--no-undo");
-                }),
+                        client -> rollBack(client, true)),
+                onClient(
+                        "give-up",
+                        1,
+                        "the same with --no-undo",
+                        Operations::canRollBack,
+                        client -> rollBack(client, false)),
                 onClient(
                         "undo",
                         8,
@@ -142,6 +137,14 @@ final class Operations {
                             client.undo();
                             return run -> run.live(client).undo();
                         }));
+    }
+
+    private static Operation.Action rollBack(ClientModel client, boolean withUndo) {
+        Backup before = client.newest().orElseThrow();
+        client.write();
+        Data written = client.data();
+        client.rollBack(before, withUndo);
+        return run -> run.live(client).rollBack(written, before, withUndo);
     }
 
     private static boolean canRollBack(ClientModel client) {
@@ -233,7 +236,7 @@ final class Operations {
                         2,
                         "rename the client",
                         client -> client.exists()
-                                && !client.id.shipsWal()
+                                && !client.id.isContinuous()
                                 && !client.hasTestedPlan()
                                 && !client.model.is(Phase.SPLIT),
                         client -> {

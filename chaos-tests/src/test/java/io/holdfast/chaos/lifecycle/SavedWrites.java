@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.common.io.MoreFiles;
+import io.holdfast.standard.Continuous;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -64,7 +65,7 @@ final class SavedWrites {
 
     private static boolean mayHaveSavedData(JsonNode backup) {
         return Checks.RESTORABLE.contains(backup.path("state").asText())
-                && !backup.path("type").asText().equals("pgwal/log");
+                && !Continuous.isType(backup.path("type").asText());
     }
 
     private Path restore(String id) throws Exception {

@@ -116,7 +116,7 @@ enum SourceKind {
         void write(Path folder, Data data) throws IOException {
             SourceServers.mariaDb(
                     folder,
-                    "CREATE TABLE IF NOT EXISTS crm.writes (n int PRIMARY KEY, note text); INSERT IGNORE INTO crm.writes VALUES "
+                    "USE crm; CREATE TABLE IF NOT EXISTS writes (n int PRIMARY KEY, note text); INSERT IGNORE INTO writes VALUES "
                             + rows(data));
         }
 
@@ -244,7 +244,7 @@ enum SourceKind {
 
     private static final int GUEST_BLOCK = 16 << 10;
 
-    private static final String SELECT = "SELECT n FROM writes ORDER BY n";
+    static final String SELECT = "SELECT n FROM writes ORDER BY n";
 
     /** The value of {@code --source}. */
     abstract String source(Path folder);
