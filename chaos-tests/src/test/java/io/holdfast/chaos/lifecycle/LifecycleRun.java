@@ -100,8 +100,10 @@ final class LifecycleRun implements AutoCloseable {
                 checks.writes(live, last);
                 checks.lateBackups(live);
             }
-            // A restore ends a continuous job, and the product allows only so many in an hour.
-            if (everything || (client.isContinuous() ? done.client() == client && !client.shipsWal() : isAffected)) {
+            // A restore ends a continuous job. A write must stay in an open one, for a disaster to find it there.
+            boolean mayEndJob =
+                    done.client() == client && !client.shipsWal() && done.operation() != Operations.named("write");
+            if (everything || (client.isContinuous() ? mayEndJob : isAffected)) {
                 checks.choices(live, everything);
             }
             if (last) {
