@@ -9,6 +9,8 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.EpochRecord;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Continuous;
+import io.holdfast.standard.Micros;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.WalSource;
 import java.util.List;
@@ -79,9 +81,11 @@ public record LateBackup(
         MachinesInService machines = MachinesInService.of(state, job.client());
         Site machine = backup.machine().orElse(Site.LOCAL);
         long until = InPlaceRestores.endMicros(backup);
+        // A continuous job also takes checkpoints of an idle source.
+        long changed = Math.max(backup.timeMicros(), Micros.of(Continuous.lastChange(backup.fields())));
         List<String> missed = machines.sourcesAtOtherSite(backup.sources(), machine, Long.MAX_VALUE).stream()
                 .filter(source -> !machines.isReplicated(source))
-                .filter(source -> knownMicros(machines, source) < until)
+                .filter(source -> knownMicros(machines, source) < Math.min(changed, until))
                 .toList();
         if (missed.isEmpty()) {
             return Optional.empty();

@@ -29,6 +29,7 @@ import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.WalSource;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -160,6 +161,10 @@ class LateBackupTest {
     }
 
     private JobRecord shipWal(long seconds) {
+        return shipWal(seconds, Map.of());
+    }
+
+    private JobRecord shipWal(long seconds, Map<String, String> more) {
         jobs++;
         Job job = JobPlanner.backup(
                 local.lookup(),
@@ -168,10 +173,9 @@ class LateBackupTest {
                 TestCluster.jobId(jobs),
                 TestCluster.pieceId(jobs));
         long start = TestCluster.START / TestCluster.SECOND;
-        return local.complete(
-                local.open(job, "backup", TestCluster.CRIT, Continuous.LEVEL),
-                1,
-                Map.of(Coverage.FIELD, start + "-" + (start + seconds)));
+        Map<String, String> fields = new HashMap<>(more);
+        fields.put(Coverage.FIELD, start + "-" + (start + seconds));
+        return local.complete(local.open(job, "backup", TestCluster.CRIT, Continuous.LEVEL), 1, fields);
     }
 
     @ParameterizedTest
@@ -190,6 +194,19 @@ class LateBackupTest {
                             "from 2023-11-14T22:23:20Z to 2023-11-14T22:23:49Z, in pgbase://main",
                             returned.row().orElseThrow().piece() + " --until latest");
         }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"600, 0", "603, 1"})
+    void laterCheckpointsAreLateOnlyIfOneBroughtAChange(long changed, int late) {
+        dr.apply(new StateCommand.PieceRecovered(shipWal(600), TestCluster.LOCAL_LINEAGE));
+        confirm(backUp(dr, SERVER), List.of(SERVER));
+        dr.handOver("l1", local);
+
+        adopt(shipWal(
+                629, Map.of(Continuous.CHANGED, Long.toString(TestCluster.START / TestCluster.SECOND + changed))));
+
+        assertThat(late()).hasSize(late);
     }
 
     @Test
