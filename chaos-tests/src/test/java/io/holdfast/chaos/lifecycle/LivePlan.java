@@ -163,10 +163,10 @@ record LivePlan(LifecycleRun run) {
                     _ -> Commands.require(
                             answer.contains(live.name()), "the plan has not stopped for what came back late"));
         }
-        // WAL without a commit may count as late too, which the model cannot know.
+        // A continuous backup without a change may count as late too, which the model cannot know.
         if (answer.contains("holdfast reconcile release")) {
             for (LiveClient live : clients) {
-                if (late.contains(live) || live.client.id.shipsWal()) {
+                if (late.contains(live) || live.client.id.isContinuous()) {
                     commands.must("reconcile", "release", live.name(), "--yes");
                 }
             }
