@@ -95,11 +95,15 @@ final class LifecycleRun implements AutoCloseable {
         forEach(model.clients().stream().filter(ClientModel::isUp).toList(), "restorable", live -> {
             Client client = live.client.id;
             boolean isAffected = done.client() == null || done.client() == client;
+            live.noteNewestState();
             if (everything || isAffected) {
                 checks.writes(live, last);
                 checks.lateBackups(live);
             }
-            if (everything || (isAffected && !client.shipsWal())) {
+            // A restore ends a continuous job. A write must stay in an open one, for a disaster to find it there.
+            boolean mayEndJob =
+                    done.client() == client && !client.shipsWal() && done.operation() != Operations.named("write");
+            if (everything || (client.isContinuous() ? mayEndJob : isAffected)) {
                 checks.choices(live, everything);
             }
             if (last) {
@@ -127,9 +131,9 @@ final class LifecycleRun implements AutoCloseable {
         return leftOut.contains(client.id);
     }
 
-    /** Waits until each site that runs has all backups and WAL. */
+    /** Waits until each site that runs has all backups and continuous states. */
     void awaitStored() throws Exception {
-        forEach(model.clients(), "wal", LiveClient::awaitWal);
+        forEach(model.clients(), "shipped", LiveClient::awaitShipped);
         if (cluster.bothRun()) {
             cluster.awaitProtected();
         }
