@@ -51,7 +51,9 @@ final class ChangeFeed implements AutoCloseable {
 
     private final String prefix;
     private final FileScanner scanner;
+    private final FileScanner.Rules rules;
     private final List<Fanotify> groups = new ArrayList<>();
+    private final RecentFiles recent = new RecentFiles();
     private DirtyTree dirty = new DirtyTree();
     private boolean isClosed;
 
@@ -64,6 +66,7 @@ final class ChangeFeed implements AutoCloseable {
     ChangeFeed(Place place, FileScanner.Rules rules) throws IOException {
         this.prefix = (new String(PathBytes.of(place.folder()), ISO_8859_1) + "/").replace("//", "/");
         this.scanner = new FileScanner(rules);
+        this.rules = rules;
         if (!place.isFolder()) {
             throw new IOException("the source is a single file");
         }
@@ -123,6 +126,7 @@ final class ChangeFeed implements AutoCloseable {
                 dirty.requireWalk(ErrorText.of(e));
             }
         }
+        recent.releaseOld();
         return !isClosed;
     }
 
@@ -132,6 +136,10 @@ final class ChangeFeed implements AutoCloseable {
             lastRelative = relative(folder);
         }
         lastRelative.ifPresent(path -> {
+            // A burst must not slow the feed down further.
+            if (dirty.reasonToWalk().isEmpty() && !name.equals(".")) {
+                recent.onChange((folder + "/" + name).replace("//", "/"));
+            }
             if (name.equals(".")) {
                 dirty.addFolder(path);
             } else if (name.equals(CACHE_TAG)) {
@@ -142,6 +150,14 @@ final class ChangeFeed implements AutoCloseable {
                 dirty.addWhole(DirtyTree.join(path, name));
             }
         });
+    }
+
+    /** Returns a scanner that still finds the new files that were removed since a moment. */
+    FileScanner scannerAt(Instant moment) {
+        return recent.scannerAt(
+                moment,
+                rules,
+                file -> relativeFile(file).ifPresent(path -> hint(next -> next.addRemoved(path, moment))));
     }
 
     /** Adds what is known from elsewhere. */
@@ -162,5 +178,6 @@ final class ChangeFeed implements AutoCloseable {
         isClosed = true;
         groups.forEach(Fanotify::close);
         groups.clear();
+        recent.close();
     }
 }

@@ -125,7 +125,8 @@ final class FolderStates implements StateSeries.Follower, AutoCloseable {
         Duration usedBefore = processorTime();
         try {
             openCache(source);
-            BackupTreeReader reader = reader(spec, source, BackupJob.Selection.ALL, writer);
+            BackupTreeReader reader =
+                    reader(spec, source, BackupJob.Selection.ALL, new FileScanner(spec.rules()), writer);
             PieceWriter.Tree tree = writer.send(reader);
             if (!reader.unmounted().isEmpty()) {
                 throw missingData("The disk at %s is no longer mounted"
@@ -153,7 +154,8 @@ final class FolderStates implements StateSeries.Follower, AutoCloseable {
         }
     }
 
-    private BackupTreeReader reader(BackupJob.Spec how, Path source, BackupJob.Selection selection, PieceWriter writer)
+    private BackupTreeReader reader(
+            BackupJob.Spec how, Path source, BackupJob.Selection selection, FileScanner scanner, PieceWriter writer)
             throws IOException {
         BackupJob.Pass pass = new BackupJob.Pass(
                 how,
@@ -165,7 +167,7 @@ final class FolderStates implements StateSeries.Follower, AutoCloseable {
                 InstantSource.system(),
                 selection,
                 BackupJob.Hook.NONE);
-        return new BackupTreeReader(pass, new FileScanner(spec.rules()), cache, Optional.empty());
+        return new BackupTreeReader(pass, scanner, cache, Optional.empty());
     }
 
     /** Returns empty if only a walk can give this state. */
@@ -178,9 +180,11 @@ final class FolderStates implements StateSeries.Follower, AutoCloseable {
         PieceWriter.Contents was = before.tree().contents();
         try (PieceReader piece = open(before.piece(), writer.monitor())) {
             TreePatch patch = new TreePatch(dirty, piece, was.top(), moment);
-            PieceWriter.Tree read = writer.send(reader(spec.rereading(), source, patch, writer));
+            ChangeFeed feed = folder.feed().orElseThrow();
+            PieceWriter.Tree read =
+                    writer.send(reader(spec.rereading(), source, patch, feed.scannerAt(moment), writer));
             RootNotes notes = patch.notes(before.tree().notes(), read.notes());
-            folder.feed().orElseThrow().hint(next -> patch.keptPaths().forEach(path -> next.addRemoved(path, moment)));
+            feed.hint(next -> patch.keptPaths().forEach(path -> next.addRemoved(path, moment)));
             patch.reasonToWalk().ifPresent(folder::requireWalk);
             if (patch.reasonToWalk().isPresent()) {
                 return Optional.empty();

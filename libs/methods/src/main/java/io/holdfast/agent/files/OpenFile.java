@@ -36,8 +36,13 @@ final class OpenFile implements AutoCloseable {
      * @throws FileSystemException if it has vanished or is not a regular file
      */
     static OpenFile open(int folderFd, byte[] name) throws IOException {
+        return open(folderFd, name, Posix.O_NOFOLLOW);
+    }
+
+    /** @param flags further ones for {@code openat(2)} */
+    static OpenFile open(int folderFd, byte[] name, int flags) throws IOException {
         try {
-            int fd = Posix.openat(folderFd, name, Posix.O_RDONLY | Posix.O_NONBLOCK | Posix.O_NOFOLLOW, 0);
+            int fd = Posix.openat(folderFd, name, Posix.O_RDONLY | Posix.O_NONBLOCK | flags, 0);
             try {
                 FileScanner.Stat stat = Posix.fstat(fd, name);
                 if (stat.type() != ManifestEntry.Type.FILE) {

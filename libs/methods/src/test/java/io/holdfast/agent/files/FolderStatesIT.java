@@ -380,6 +380,24 @@ class FolderStatesIT {
     }
 
     @Test
+    void aNewFileThatIsRemovedJustAfterAMomentIsInItsState() throws Exception {
+        Iterator<String> scripts =
+                List.of("true", "rm d0/new fresh/new; sleep 0.1", "true").iterator();
+        afterMoment = () -> sh(scripts.next());
+
+        PieceHeader piece = follow(
+                () -> sh("mkdir fresh; echo one | tee d0/new fresh/new d0/brief; sleep 0.2; rm d0/brief"), () -> {});
+
+        List<Instant> moments = List.copyOf(seen.keySet());
+        restored(piece, moments.get(1));
+        assertThat(dir.resolve("restored0/d0/new")).hasContent("one");
+        assertThat(dir.resolve("restored0/fresh/new")).hasContent("one");
+        assertThat(dir.resolve("restored0/d0/brief")).doesNotExist();
+        assertThat(restored(piece, moments.get(2))).isEqualTo(TreeDigest.of(source));
+        assertThat(log).noneMatch(line -> line.contains("cannot be read"));
+    }
+
+    @Test
     void withoutAFeedItWalks() throws Exception {
         source = source.resolve("d4/f99");
         PieceHeader piece = follow(() -> Files.writeString(source, "later"));
