@@ -26,7 +26,11 @@ final class AppMachine {
     private final String agent;
     private final List<String> enter;
 
-    /** @param agent as {@code db1-dr} */
+    /**
+     * Starts a machine, with the disk that it had before, if any.
+     *
+     * @param agent as {@code db1-dr}
+     */
     AppMachine(SmallCluster cluster, String agent, String address) throws Exception {
         this.cluster = cluster;
         this.agent = agent;
@@ -41,7 +45,8 @@ final class AppMachine {
                 .pid();
         this.enter = List.of("nsenter", "--target=" + init, "--mount", "--net", "--pid");
         cluster.await(() -> Files.readString(Path.of("/proc/" + init + "/comm")), "bash\n"::equals);
-        cluster.sh("ip link add hf%1$d master %2$s up type veth peer eth0 netns %1$d".formatted(init, BRIDGE));
+        cluster.sh("ip link add hf%1$d master %2$s up type veth peer eth0 netns %1$d; ip neighbour flush to %3$s"
+                .formatted(init, BRIDGE, address));
         sh("""
                 cd %s; ip link set lo up; ip link set eth0 up; ip address add %s/24 dev eth0; ip route add default via %s
                 for folder in %s; do
@@ -55,7 +60,8 @@ final class AppMachine {
 
     /** Makes the bridge, which also has the addresses of {@link SmallCluster#atExampleAddresses}. */
     static AutoCloseable startNetwork() throws Exception {
-        ip("link add %s up type bridge".formatted(BRIDGE));
+        // Without a hardware address of its own, it takes that of a machine, and loses it with that machine.
+        ip("link add %s address 02:00:00:00:00:01 up type bridge".formatted(BRIDGE));
         for (String own :
                 List.of(ROUTER + "/24", "10.10.11.22", "10.10.11.44", "10.10.11.45", "10.50.4.4", "10.50.4.22")) {
             ip("address add %s dev %s".formatted(own, BRIDGE));

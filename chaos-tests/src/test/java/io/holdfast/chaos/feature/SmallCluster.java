@@ -81,8 +81,8 @@ final class SmallCluster implements AutoCloseable {
     }
 
     /** At the example addresses, which this machine must have: 10.10.11.x, and 10.50.4.x at DR. */
-    static SmallCluster atExampleAddresses() throws Exception {
-        return new SmallCluster("10.10.11.", "10.50.4.", _ -> {}, true);
+    static SmallCluster atExampleAddresses(String... real) throws Exception {
+        return new SmallCluster("10.10.11.", "10.50.4.", _ -> {}, true, real);
     }
 
     private SmallCluster(String localNet, String drNet, Before before, boolean withDr, String... real)
