@@ -57,7 +57,7 @@ record BenchResultRow(String name, double value, double limit, String unit, Stri
 
     /** Above 1 when the limit is not kept. */
     double ratio() {
-        return value / limit;
+        return value == 0 ? 0 : value / limit;
     }
 
     boolean ok() {

@@ -32,10 +32,17 @@ final class ClientFleet implements AutoCloseable {
 
     private final Path folder;
     private final int size;
+    private final int firstOctet;
     private final ClusterProcesses processes;
 
     /** @param folder has the folder {@code cluster} */
     ClientFleet(Path folder, int size) throws IOException {
+        this(folder, size, 127);
+    }
+
+    /** @param firstOctet of the agents' addresses, which this machine must have */
+    ClientFleet(Path folder, int size, int firstOctet) throws IOException {
+        this.firstOctet = firstOctet;
         this.folder = folder;
         this.size = size;
         this.processes = new ClusterProcesses(folder.resolve("logs"), () -> {});
@@ -85,8 +92,8 @@ final class ClientFleet implements AutoCloseable {
             table.append(String.join(
                             ",",
                             name(n),
-                            "127.71." + host,
-                            sites.contains(Site.DR) ? "127.72." + host : "",
+                            firstOctet + ".71." + host,
+                            sites.contains(Site.DR) ? firstOctet + ".72." + host : "",
                             tree(n).toString(),
                             "owner" + owner(n),
                             Boolean.toString(group.apply(n).equals(CRITICAL)),

@@ -45,9 +45,17 @@ final class NodeMemory {
     }
 
     static double peakMegabytes(ProcessHandle node) {
+        return megabytes(node, "VmHWM");
+    }
+
+    static double residentMegabytes(ProcessHandle node) {
+        return megabytes(node, "VmRSS");
+    }
+
+    private static double megabytes(ProcessHandle node, String field) {
         return read(node.pid(), "status")
                         .lines()
-                        .filter(line -> line.startsWith("VmHWM"))
+                        .filter(line -> line.startsWith(field))
                         .mapToLong(line -> Long.parseLong(line.replaceAll("\\D", "")))
                         .sum()
                 * 1024
