@@ -1,9 +1,9 @@
 package io.holdfast.agent.database;
 
-import io.holdfast.agent.proto.v1.JobOrder;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.agent.database.ClientMachine.Backup;
+import io.holdfast.agent.proto.v1.JobOrder;
 import io.holdfast.agent.proto.v1.RestoreOrder;
 import io.holdfast.common.Waits;
 import java.io.IOException;

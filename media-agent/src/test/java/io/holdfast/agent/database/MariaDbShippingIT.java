@@ -95,14 +95,16 @@ class MariaDbShippingIT extends BinlogShippingContract {
 
     @Test
     void theFrozenSampleRestores() throws Exception {
-        client.sh("mkdir frozen; tar -C frozen -xf %s/ops/frozen/samples/binlog-0.5.tar.zst".formatted(System.getProperty("holdfast.sources")));
+        client.sh("mkdir frozen; tar -C frozen -xf %s/ops/frozen/samples/binlog-0.5.tar.zst"
+                .formatted(System.getProperty("holdfast.sources")));
         Backup frozen = ofFiles("frozen");
 
         assertThat(rows(frozen, "")).isEqualTo("dumped,one,two");
         assertThat(rows(frozen, "?until:2027-01-10T00:54:12Z")).isEqualTo("dumped,one");
     }
 
-    @Test void aBacklogOfMoreThanOneBatchIsReplayed() throws Exception {
+    @Test
+    void aBacklogOfMoreThanOneBatchIsReplayed() throws Exception {
         String db = database();
         Backup dump = dump(db);
         sql(db, "DELIMITER //\nFOR i IN 1..10500 DO INSERT INTO t (v) VALUES (i); END FOR");

@@ -1,6 +1,5 @@
 package io.holdfast.agent.files;
 
-import io.holdfast.chunk.ClientKeys;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -14,6 +13,7 @@ import io.holdfast.agent.piece.StateSeries;
 import io.holdfast.agent.proto.v1.BackupOrder;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.service.TreeDigest;
+import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Continuous;
@@ -212,7 +212,7 @@ class FolderStatesIT {
                         .run()
                         .errors())
                 .isZero();
- return target;
+        return target;
     }
 
     private void assertEveryMomentRestores(PieceHeader piece) throws Exception {
@@ -279,13 +279,15 @@ class FolderStatesIT {
         List<String> states = new ArrayList<>();
         for (Instant at = coverage.from(); coverage.has(at); at = at.plusSeconds(1)) {
             Path target = restore(piece, keys, at);
-            states.add(Files.readString(target.resolve("a")).strip() + (Files.exists(target.resolve("moved/kept")) ? " moved" : ""));
+            states.add(Files.readString(target.resolve("a")).strip()
+                    + (Files.exists(target.resolve("moved/kept")) ? " moved" : ""));
         }
         assertThat(states.stream().distinct())
                 .containsExactly("one", "two", "three moved", "four moved", "five moved", "six moved");
     }
 
-    @Test void everyStateOfTwoJobsIsTheSourceAsItWas_afterOneWalk() throws Exception {
+    @Test
+    void everyStateOfTwoJobsIsTheSourceAsItWas_afterOneWalk() throws Exception {
         PieceHeader first = follow(
                 this::changeAtRandom,
                 () -> {},
