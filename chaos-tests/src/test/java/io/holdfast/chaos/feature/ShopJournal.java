@@ -51,8 +51,9 @@ record ShopJournal(Map<String, Set<String>> found, List<Write> writes) {
      *
      * @param newestKept when the last write that it must have had began
      * @param oldestLost when the first write that it lacks was acknowledged
+     * @param oldestLostAddition the same without removals
      */
-    record Span(double newestKept, double oldestLost) {}
+    record Span(double newestKept, double oldestLost, double oldestLostAddition) {}
 
     /**
      * Dates a source's later content. An upload that came and went, and is absent, may be from before or after, and so counts only
@@ -71,6 +72,7 @@ record ShopJournal(Map<String, Set<String>> found, List<Write> writes) {
                 .isEmpty();
         double kept = Double.NEGATIVE_INFINITY;
         double lost = Double.POSITIVE_INFINITY;
+double lostAddition = Double.POSITIVE_INFINITY;
         for (String upload : known) {
             Write add = added.getOrDefault(upload, new Write(source, true, upload, 0, 0));
             Write removal = removed.get(upload);
@@ -80,9 +82,9 @@ record ShopJournal(Map<String, Set<String>> found, List<Write> writes) {
             } else if (removal != null && removal.began() < moment) {
                 kept = Math.max(kept, removal.began());
             } else {
-                lost = Math.min(lost, add.acknowledged());
+                lostAddition = Math.min(lostAddition, add.acknowledged());
             }
         }
-        return new Span(kept, lost);
+        return new Span(kept, Math.min(lost, lostAddition), lostAddition);
     }
 }

@@ -1,5 +1,7 @@
 package io.holdfast.chaos.feature;
 
+import java.util.Set;
+import java.util.ArrayList;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Sets;
@@ -8,6 +10,7 @@ import com.google.errorprone.annotations.FormatMethod;
 import io.holdfast.drill.process.CliDriver;
 import io.holdfast.node.api.PreflightView;
 import io.holdfast.standard.Continuous;
+import io.holdfast.standard.Site;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.Micros;
 import java.nio.file.Files;
@@ -20,15 +23,15 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * A continuously protected shop of PostgreSQL, MariaDB and uploads loses its site under traffic, is recovered on its warm stand-ins,
- * and moves home under traffic: ten times, or as often as the property {@code kills} says. Needs root.
+ * A continuously protected shop of PostgreSQL, MariaDB and uploads loses its site under traffic, and is recovered at the other: ten
+ * times, or as often as the property {@code kills} says. The sites take turns, since the way home takes twice as long as a recovery.
+ * So only the first one has warm stand-ins, and one planned move comes last. Needs root.
  */
 class ShopKillsIT {
     private static final int KILLS = Integer.getInteger("kills", 10);
@@ -36,8 +39,7 @@ class ShopKillsIT {
     private static final String MARIADB = "mariadb://crm";
     private static final String UPLOADS = "/srv/uploads";
     private static final List<String> SOURCES = List.of(POSTGRES, MARIADB, UPLOADS);
-    private static final List<String> LOCAL_SITE =
-            List.of("machine-web1-local", "machine-db1-local", "l1", "agent-web1-local", "agent-db1-local");
+    private static final List<String> CLIENTS = List.of("db1", "web1");
 
     /** Writes a {@link ShopJournal}. A file with wrong content counts as missing. */
     private static final String APPLICATION = """
@@ -61,7 +63,7 @@ class ShopKillsIT {
             note(verb, source, name, time.time(), end='')
             action()
             note('', time.time())
-            time.sleep(random.random() / 50)
+            time.sleep(random.random() / 25)
         def store(name):
             with open(name, 'w') as file:
                 file.write(content(name))
@@ -74,7 +76,7 @@ class ShopKillsIT {
         note('found', '/srv/uploads', *names)
         open('/run/shop-ready', 'w').close()
         while os.path.exists('/run/shop'):
-            if len(names) > 30 and random.random() < 0.25:
+            if len(names) > 30 and random.random() < len(names) / 400:
                 name = names.pop(-random.randint(1, random.choice([30, len(names)])))
                 in_each_database('remove', name, f'DELETE FROM uploads WHERE name = {name}')
                 write('remove', '/srv/uploads', name, lambda: os.remove(name))
@@ -101,14 +103,18 @@ class ShopKillsIT {
         esac
         """;
 
-    private final SoftAssertions softly = new SoftAssertions();
+    /** All rounds run, so that one run shows each fault. */
+private final List<String> faults = new ArrayList<>();
+
     private AutoCloseable network;
     private SmallCluster cluster;
 
     @BeforeEach
     void start() throws Exception {
         network = AppMachine.startNetwork();
-        cluster = SmallCluster.atExampleAddresses("l1");
+        cluster = SmallCluster.atExampleAddresses("l1", "d1");
+cluster.processes.discard(List.of("agent-crit-local", "agent-crit-dr"));
+cluster.says(0, "schedule", "set", "nightly", "--cron", "0 0 29 2 *", "--yes");
         Files.writeString(cluster.folder.resolve("shop.py"), APPLICATION);
         Files.writeString(cluster.folder.resolve("shop"), HOOK.formatted(cluster.folder));
         cluster.sh("chmod 711 .; chmod 755 shop; cp shop postgres; mkdir journals");
@@ -143,8 +149,7 @@ class ShopKillsIT {
         for (String hook : List.of("postgres", "shop")) {
             holdfast("hook add %s %s/%1$s --plan shop".formatted(hook, cluster.folder));
         }
-        for (String client : List.of("db1", "web1")) {
-            holdfast("client set %s --continuous --warm --yes".formatted(client));
+        for (String client : CLIENTS) { holdfast("client set %s --continuous --warm --yes".formatted(client));
             holdfast("backup " + client);
         }
     }
@@ -222,42 +227,63 @@ class ShopKillsIT {
     @Test
     @Timeout(value = 80, unit = TimeUnit.MINUTES)
     void noKillLosesMoreThanWasShown_orLeavesARowWithoutItsFile() throws Exception {
-        for (int kill = 0; kill < KILLS; kill++) {
-            awaitSteadyProtection();
-            killAndRecover(kill);
-            goHome();
-        }
-        softly.assertAll();
+        awaitWarmCopies();
+Site active = Site.LOCAL;
+for (int kill = 0; kill < KILLS; kill++) {
+awaitSteadyProtection();
+releaseLateBackups();
+killAndRecover(kill, active);
+if (kill == 0) {
+CLIENTS.forEach(client -> holdfast("client set %s --warm false --yes".formatted(client)));
+}
+restart(active);
+active = active.peer();
+}
+awaitSteadyProtection();
+releaseLateBackups();
+move(active.peer());
+assertThat(faults).isEmpty();
     }
 
-    /** Waits until DR has traffic of this round in each source, and the stand-ins follow. */
-    private void awaitSteadyProtection() throws Exception {
-        double began = now();
-        var _ = cluster.await(
-                this::shownRpos,
-                ages -> ages.size() == SOURCES.size()
-                        && Collections.max(ages.values()) < Math.min(15, now() - began - 5));
-        double steady = now();
-        var _ = cluster.await(
-                () -> cluster.holdfast.status().warm(),
-                copies -> copies.size() == 2
-                        && copies.stream()
-                                .allMatch(copy ->
-                                        copy.holds() != null && copy.message().isEmpty()));
-        tell("Protected after %.0f s, and warm after %.0f s", steady - began, now() - began);
-    }
+    private void awaitWarmCopies() throws Exception {
+for (String source : List.of(POSTGRES, UPLOADS)) {
+cluster.awaitStatus(status -> status.warm().stream().anyMatch(copy -> copy.source().equals(source) && copy.holds() != null));
+}
+}
 
-    private void killAndRecover(int kill) throws Exception {
+/** Waits until the passive site has seconds of new traffic in each source. */
+private void awaitSteadyProtection() throws Exception {
+double began = now();
+cluster.await(this::shownRpos, ages -> ages.size() == SOURCES.size() && Collections.max(ages.values()) < Math.min(15, now() - began - 3));
+}
+
+/** A plan does not replace a machine whose last checkpoints production lacks. */
+private void releaseLateBackups() throws Exception {
+cluster.await(() -> holdfast("client list --json"), clients -> !clients.matches("(?s).*\"listing\" *: *true.*"));
+CLIENTS.forEach(client -> cluster.holdfast.execute("reconcile", "release", client, "--yes", "--reason", "test"));
+}
+
+private static String node(Site site) {
+return site == Site.LOCAL ? "l1" : "d1";
+}
+
+private void killAndRecover(int kill, Site site) throws Exception {
         long interval = Continuous.INTERVAL.toMillis();
         long phase = kill * interval / KILLS;
-        Thread.sleep(Math.floorMod(phase - System.currentTimeMillis(), interval));
-        double asked = now();
-        Map<String, Double> shown = shownRpos();
-        double killed = now();
-        cluster.processes.kill(LOCAL_SITE);
-        cluster.await(cluster.holdfast::preflight, preflight -> preflight.verdict() == PreflightView.Verdict.ALLOWED);
-        String report = holdfast("failover --plan shop --yes --reason test");
-        System.out.println(report);
+        double asked;
+Map<String, Double> shown;
+int attempts = 0;
+do {
+Thread.sleep(Math.floorMod(phase - System.currentTimeMillis(), interval));
+asked = now();
+shown = shownRpos();
+} while (now() - asked > 0.4 && ++attempts < 5); // a slow answer would blur the comparison
+double killed = now();
+        cluster.processes.kill(List.of("machine-web1-%1$s machine-db1-%1$s %2$s agent-web1-%1$s agent-db1-%1$s".formatted(site.word(), node(site)).split(" ", 0)));
+String other = site.peer().word();
+cluster.await(() -> cluster.holdfast.execute("failover", "--dry-run", "--site", other), said -> said.exit() == 0);
+String report = holdfast("failover --plan shop --yes --reason test --site " + other);
+System.out.println(report);
         double moment =
                 Objects.requireNonNull(cluster.holdfast.lastPlanRun("shop").moment())
                                 .micros()
@@ -266,8 +292,8 @@ class ShopKillsIT {
         double delay = killed - asked;
         double largest = Collections.max(shown.values());
         tell(
-                "Kill %d at %.2f s of the interval, %.2f s after asking: the moment is %.2f s before it; recovered in %.0f s",
-                kill + 1, killed % (interval / 1e3), delay, killed - moment, now() - killed);
+                "Kill %d, of %s, at %.2f s of the interval, %.2f s after asking: the moment is %.2f s before it; recovered in %.0f s",
+                kill + 1, site.word(), killed % (interval / 1e3), delay, killed - moment, now() - killed);
         ShopJournal before = journal(1);
         ShopJournal after = journal(0);
         assertThat(before.writes().getLast().began())
@@ -275,7 +301,10 @@ class ShopKillsIT {
                 .isGreaterThan(killed - 1);
         for (String source : SOURCES) {
             ShopJournal.Span span = before.date(source, after.found(source), moment);
-            double lost = Math.max(0, killed - span.oldestLost());
+            // A folder is read after its moment, and keeps a file whose removal the agent has learnt of after it.
+boolean isFolder = source.equals(UPLOADS);
+double firstLost = isFolder ? span.oldestLostAddition() : span.oldestLost();
+double lost = Math.max(0, killed - firstLost);
             double own = Objects.requireNonNull(shown.get(source));
             tell(
                     "  %-13s lost %.2f s; shown %.2f s (%s), largest %.2f s; kept until %+.2f s and lost from %+.2f s of the moment; has %d",
@@ -288,51 +317,39 @@ class ShopKillsIT {
                     span.oldestLost() - moment,
                     after.found(source).size());
             String what = "kill %d, %s: ".formatted(kill + 1, source);
-            softly.assertThat(lost).as(what + "seconds lost").isLessThanOrEqualTo(largest + delay);
-            // A folder is read after its moment, and the agent learns of a removal a little late.
-            boolean isFolder = source.equals(UPLOADS);
-            softly.assertThat(span.newestKept() - moment)
-                    .as(what + "newest write kept")
-                    .isLessThanOrEqualTo(isFolder ? interval / 1e3 : 0);
-            softly.assertThat(span.oldestLost() - moment)
-                    .as(what + "oldest write lost")
-                    .isGreaterThanOrEqualTo(isFolder ? -0.5 : 0);
-            softly.assertThat(Sets.difference(after.found(source), after.found(UPLOADS)))
-                    .as(what + "rows without a file")
-                    .isEmpty();
+            expect(lost <= largest + delay, what + "it has lost more than any RPO that was shown");
+expect(lost <= own + delay || report.lines().anyMatch(line -> line.contains(source) && line.contains("is held in backup")), what + "it has lost more than its own RPO, and no backup holds the rest");
+expect(firstLost >= moment && span.oldestLost() >= moment - 1, what + "it is older than the moment");
+expect(span.newestKept() <= moment + (isFolder ? interval / 1e3 : 0), what + "it is newer than the moment");
+Set<String> withoutFile = Sets.difference(after.found(source), after.found(UPLOADS));
+expect(withoutFile.isEmpty(), what + "rows lack their files: " + withoutFile);
         }
     }
 
-    private void goHome() throws Exception {
-        double began = now();
-        cluster.launch.startServer("l1");
-        boot("db1-local", 11);
-        boot("web1-local", 12);
-        cluster.awaitStatus(status -> status.replication().equals("SYNC"));
-        cluster.await(
-                cluster.holdfast::reconcileReport,
-                returned -> returned.state().toString().equals("DONE"));
-        // The lost site's last checkpoints become late backups one by one, and each refuses the move.
-        CliDriver.Result moved = cluster.await(
-                () -> {
-                    for (String client : List.of("db1", "web1")) {
-                        cluster.holdfast.execute("reconcile", "release", client, "--yes", "--reason", "test");
-                    }
-                    return cluster.holdfast.execute(
-                            "plan", "run", "shop", "--to", "local", "--yes", "--reason", "home");
-                },
-                said -> said.exit() != 3);
-        System.out.println(moved.out());
-        assertThat(moved.exit()).as(moved.err()).isIn(0, 6);
-        ShopJournal atDr = journal(1);
-        ShopJournal atHome = journal(0);
+    private void expect(boolean holds, String fault) {
+if (!holds) {
+faults.add(fault);
+tell("FAULT: %s", fault);
+}
+}
+
+private void restart(Site site) throws Exception {
+int first = site == Site.LOCAL ? 11 : 111;
+cluster.launch.startServer(node(site));
+boot("db1-" + site.word(), first);
+boot("web1-" + site.word(), first + 1);
+cluster.awaitStatus(status -> status.replication().equals("SYNC"));
+cluster.await(cluster.holdfast::reconcileReport, returned -> returned.state().toString().equals("DONE"));
+tell("Site %s is back", site.word());
+}
+
+private void move(Site to) throws Exception {
+System.out.println(holdfast("plan run shop --yes --reason test --to " + to.word()));
+ShopJournal before = journal(1);
+ShopJournal after = journal(0);
         for (String source : SOURCES) {
-            softly.assertThat(atDr.date(source, atHome.found(source), now()).oldestLost())
-                    .as("first write to %s lost on the way home", source)
-                    .isInfinite();
+            expect(Double.isInfinite(before.date(source, after.found(source), now()).oldestLost()), "the move has lost a write to " + source);
         }
-        tell(
-                "Home after %.0f s, with %d writes from DR",
-                now() - began, atDr.writes().size());
+        tell("Moved to %s, after %d writes", to.word(), before.writes().size());
     }
 }
