@@ -72,7 +72,7 @@ record ShopJournal(Map<String, Set<String>> found, List<Write> writes) {
                 .isEmpty();
         double kept = Double.NEGATIVE_INFINITY;
         double lost = Double.POSITIVE_INFINITY;
-double lostAddition = Double.POSITIVE_INFINITY;
+        double lostAddition = Double.POSITIVE_INFINITY;
         for (String upload : known) {
             Write add = added.getOrDefault(upload, new Write(source, true, upload, 0, 0));
             Write removal = removed.get(upload);

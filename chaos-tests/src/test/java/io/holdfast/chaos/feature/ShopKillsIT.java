@@ -1,27 +1,26 @@
 package io.holdfast.chaos.feature;
 
-import java.util.Set;
-import java.util.ArrayList;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Sets;
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import com.google.errorprone.annotations.FormatMethod;
 import io.holdfast.drill.process.CliDriver;
-import io.holdfast.node.api.PreflightView;
 import io.holdfast.standard.Continuous;
-import io.holdfast.standard.Site;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.Micros;
+import io.holdfast.standard.Site;
 import java.nio.file.Files;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -104,7 +103,7 @@ class ShopKillsIT {
         """;
 
     /** All rounds run, so that one run shows each fault. */
-private final List<String> faults = new ArrayList<>();
+    private final List<String> faults = new ArrayList<>();
 
     private AutoCloseable network;
     private SmallCluster cluster;
@@ -113,8 +112,8 @@ private final List<String> faults = new ArrayList<>();
     void start() throws Exception {
         network = AppMachine.startNetwork();
         cluster = SmallCluster.atExampleAddresses("l1", "d1");
-cluster.processes.discard(List.of("agent-crit-local", "agent-crit-dr"));
-cluster.says(0, "schedule", "set", "nightly", "--cron", "0 0 29 2 *", "--yes");
+        cluster.processes.discard(List.of("agent-crit-local", "agent-crit-dr"));
+        cluster.says(0, "schedule", "set", "nightly", "--cron", "0 0 29 2 *", "--yes");
         Files.writeString(cluster.folder.resolve("shop.py"), APPLICATION);
         Files.writeString(cluster.folder.resolve("shop"), HOOK.formatted(cluster.folder));
         cluster.sh("chmod 711 .; chmod 755 shop; cp shop postgres; mkdir journals");
@@ -149,7 +148,8 @@ cluster.says(0, "schedule", "set", "nightly", "--cron", "0 0 29 2 *", "--yes");
         for (String hook : List.of("postgres", "shop")) {
             holdfast("hook add %s %s/%1$s --plan shop".formatted(hook, cluster.folder));
         }
-        for (String client : CLIENTS) { holdfast("client set %s --continuous --warm --yes".formatted(client));
+        for (String client : CLIENTS) {
+            holdfast("client set %s --continuous --warm --yes".formatted(client));
             holdfast("backup " + client);
         }
     }
@@ -228,62 +228,71 @@ cluster.says(0, "schedule", "set", "nightly", "--cron", "0 0 29 2 *", "--yes");
     @Timeout(value = 80, unit = TimeUnit.MINUTES)
     void noKillLosesMoreThanWasShown_orLeavesARowWithoutItsFile() throws Exception {
         awaitWarmCopies();
-Site active = Site.LOCAL;
-for (int kill = 0; kill < KILLS; kill++) {
-awaitSteadyProtection();
-releaseLateBackups();
-killAndRecover(kill, active);
-if (kill == 0) {
-CLIENTS.forEach(client -> holdfast("client set %s --warm false --yes".formatted(client)));
-}
-restart(active);
-active = active.peer();
-}
-awaitSteadyProtection();
-releaseLateBackups();
-move(active.peer());
-assertThat(faults).isEmpty();
+        Site active = Site.LOCAL;
+        for (int kill = 0; kill < KILLS; kill++) {
+            awaitSteadyProtection();
+            releaseLateBackups();
+            killAndRecover(kill, active);
+            if (kill == 0) {
+                CLIENTS.forEach(client -> holdfast("client set %s --warm false --yes".formatted(client)));
+            }
+            restart(active);
+            active = active.peer();
+        }
+        awaitSteadyProtection();
+        releaseLateBackups();
+        move(active.peer());
+        assertThat(faults).isEmpty();
     }
 
     private void awaitWarmCopies() throws Exception {
-for (String source : List.of(POSTGRES, UPLOADS)) {
-cluster.awaitStatus(status -> status.warm().stream().anyMatch(copy -> copy.source().equals(source) && copy.holds() != null));
-}
-}
+        for (String source : List.of(POSTGRES, UPLOADS)) {
+            cluster.awaitStatus(status ->
+                    status.warm().stream().anyMatch(copy -> copy.source().equals(source) && copy.holds() != null));
+        }
+    }
 
-/** Waits until the passive site has seconds of new traffic in each source. */
-private void awaitSteadyProtection() throws Exception {
-double began = now();
-cluster.await(this::shownRpos, ages -> ages.size() == SOURCES.size() && Collections.max(ages.values()) < Math.min(15, now() - began - 3));
-}
+    /** Waits until the passive site has seconds of new traffic in each source. */
+    private void awaitSteadyProtection() throws Exception {
+        double began = now();
+        cluster.await(
+                this::shownRpos,
+                ages -> ages.size() == SOURCES.size()
+                        && Collections.max(ages.values()) < Math.min(15, now() - began - 3));
+    }
 
-/** A plan does not replace a machine whose last checkpoints production lacks. */
-private void releaseLateBackups() throws Exception {
-cluster.await(() -> holdfast("client list --json"), clients -> !clients.matches("(?s).*\"listing\" *: *true.*"));
-CLIENTS.forEach(client -> cluster.holdfast.execute("reconcile", "release", client, "--yes", "--reason", "test"));
-}
+    /** A plan does not replace a machine whose last checkpoints production lacks. */
+    private void releaseLateBackups() throws Exception {
+        cluster.await(
+                () -> holdfast("client list --json"), clients -> !clients.matches("(?s).*\"listing\" *: *true.*"));
+        CLIENTS.forEach(
+                client -> cluster.holdfast.execute("reconcile", "release", client, "--yes", "--reason", "test"));
+    }
 
-private static String node(Site site) {
-return site == Site.LOCAL ? "l1" : "d1";
-}
+    private static String node(Site site) {
+        return site == Site.LOCAL ? "l1" : "d1";
+    }
 
-private void killAndRecover(int kill, Site site) throws Exception {
+    private void killAndRecover(int kill, Site site) throws Exception {
         long interval = Continuous.INTERVAL.toMillis();
         long phase = kill * interval / KILLS;
         double asked;
-Map<String, Double> shown;
-int attempts = 0;
-do {
-Thread.sleep(Math.floorMod(phase - System.currentTimeMillis(), interval));
-asked = now();
-shown = shownRpos();
-} while (now() - asked > 0.4 && ++attempts < 5); // a slow answer would blur the comparison
-double killed = now();
-        cluster.processes.kill(List.of("machine-web1-%1$s machine-db1-%1$s %2$s agent-web1-%1$s agent-db1-%1$s".formatted(site.word(), node(site)).split(" ", 0)));
-String other = site.peer().word();
-cluster.await(() -> cluster.holdfast.execute("failover", "--dry-run", "--site", other), said -> said.exit() == 0);
-String report = holdfast("failover --plan shop --yes --reason test --site " + other);
-System.out.println(report);
+        Map<String, Double> shown;
+        int attempts = 0;
+        do {
+            Thread.sleep(Math.floorMod(phase - System.currentTimeMillis(), interval));
+            asked = now();
+            shown = shownRpos();
+        } while (now() - asked > 0.4 && ++attempts < 5); // a slow answer would blur the comparison
+        double killed = now();
+        cluster.processes.kill(List.of("machine-web1-%1$s machine-db1-%1$s %2$s agent-web1-%1$s agent-db1-%1$s"
+                .formatted(site.word(), node(site))
+                .split(" ", 0)));
+        String other = site.peer().word();
+        cluster.await(
+                () -> cluster.holdfast.execute("failover", "--dry-run", "--site", other), said -> said.exit() == 0);
+        String report = holdfast("failover --plan shop --yes --reason test --site " + other);
+        System.out.println(report);
         double moment =
                 Objects.requireNonNull(cluster.holdfast.lastPlanRun("shop").moment())
                                 .micros()
@@ -302,9 +311,9 @@ System.out.println(report);
         for (String source : SOURCES) {
             ShopJournal.Span span = before.date(source, after.found(source), moment);
             // A folder is read after its moment, and keeps a file whose removal the agent has learnt of after it.
-boolean isFolder = source.equals(UPLOADS);
-double firstLost = isFolder ? span.oldestLostAddition() : span.oldestLost();
-double lost = Math.max(0, killed - firstLost);
+            boolean isFolder = source.equals(UPLOADS);
+            double firstLost = isFolder ? span.oldestLostAddition() : span.oldestLost();
+            double lost = Math.max(0, killed - firstLost);
             double own = Objects.requireNonNull(shown.get(source));
             tell(
                     "  %-13s lost %.2f s; shown %.2f s (%s), largest %.2f s; kept until %+.2f s and lost from %+.2f s of the moment; has %d",
@@ -318,37 +327,46 @@ double lost = Math.max(0, killed - firstLost);
                     after.found(source).size());
             String what = "kill %d, %s: ".formatted(kill + 1, source);
             expect(lost <= largest + delay, what + "it has lost more than any RPO that was shown");
-expect(lost <= own + delay || report.lines().anyMatch(line -> line.contains(source) && line.contains("is held in backup")), what + "it has lost more than its own RPO, and no backup holds the rest");
-expect(firstLost >= moment && span.oldestLost() >= moment - 1, what + "it is older than the moment");
-expect(span.newestKept() <= moment + (isFolder ? interval / 1e3 : 0), what + "it is newer than the moment");
-Set<String> withoutFile = Sets.difference(after.found(source), after.found(UPLOADS));
-expect(withoutFile.isEmpty(), what + "rows lack their files: " + withoutFile);
+            expect(
+                    lost <= own + delay
+                            || report.lines()
+                                    .anyMatch(line -> line.contains(source) && line.contains("is held in backup")),
+                    what + "it has lost more than its own RPO, and no backup holds the rest");
+            expect(firstLost >= moment && span.oldestLost() >= moment - 1, what + "it is older than the moment");
+            expect(span.newestKept() <= moment + (isFolder ? interval / 1e3 : 0), what + "it is newer than the moment");
+            Set<String> withoutFile = Sets.difference(after.found(source), after.found(UPLOADS));
+            expect(withoutFile.isEmpty(), what + "rows lack their files: " + withoutFile);
         }
     }
 
     private void expect(boolean holds, String fault) {
-if (!holds) {
-faults.add(fault);
-tell("FAULT: %s", fault);
-}
-}
+        if (!holds) {
+            faults.add(fault);
+            tell("FAULT: %s", fault);
+        }
+    }
 
-private void restart(Site site) throws Exception {
-int first = site == Site.LOCAL ? 11 : 111;
-cluster.launch.startServer(node(site));
-boot("db1-" + site.word(), first);
-boot("web1-" + site.word(), first + 1);
-cluster.awaitStatus(status -> status.replication().equals("SYNC"));
-cluster.await(cluster.holdfast::reconcileReport, returned -> returned.state().toString().equals("DONE"));
-tell("Site %s is back", site.word());
-}
+    private void restart(Site site) throws Exception {
+        int first = site == Site.LOCAL ? 11 : 111;
+        cluster.launch.startServer(node(site));
+        boot("db1-" + site.word(), first);
+        boot("web1-" + site.word(), first + 1);
+        cluster.awaitStatus(status -> status.replication().equals("SYNC"));
+        cluster.await(
+                cluster.holdfast::reconcileReport,
+                returned -> returned.state().toString().equals("DONE"));
+        tell("Site %s is back", site.word());
+    }
 
-private void move(Site to) throws Exception {
-System.out.println(holdfast("plan run shop --yes --reason test --to " + to.word()));
-ShopJournal before = journal(1);
-ShopJournal after = journal(0);
+    private void move(Site to) throws Exception {
+        System.out.println(holdfast("plan run shop --yes --reason test --to " + to.word()));
+        ShopJournal before = journal(1);
+        ShopJournal after = journal(0);
         for (String source : SOURCES) {
-            expect(Double.isInfinite(before.date(source, after.found(source), now()).oldestLost()), "the move has lost a write to " + source);
+            expect(
+                    Double.isInfinite(
+                            before.date(source, after.found(source), now()).oldestLost()),
+                    "the move has lost a write to " + source);
         }
         tell("Moved to %s, after %d writes", to.word(), before.writes().size());
     }
