@@ -55,6 +55,7 @@ final class ChangeFeed implements AutoCloseable {
     private final List<Fanotify> groups = new ArrayList<>();
     private final RecentFiles recent = new RecentFiles();
     private DirtyTree dirty = new DirtyTree();
+    private Instant lastRemoval = Instant.MIN;
     private boolean isClosed;
 
     /** The last event's folder and its place in the source, since events come in runs. */
@@ -145,7 +146,8 @@ final class ChangeFeed implements AutoCloseable {
             } else if (name.equals(CACHE_TAG)) {
                 dirty.addWhole(path);
             } else if (isRemoval) {
-                dirty.addRemoved(DirtyTree.join(path, name), Instant.now());
+                lastRemoval = Instant.now();
+                dirty.addRemoved(DirtyTree.join(path, name), lastRemoval);
             } else {
                 dirty.addWhole(DirtyTree.join(path, name));
             }
@@ -158,6 +160,12 @@ final class ChangeFeed implements AutoCloseable {
                 moment,
                 rules,
                 file -> relativeFile(file).ifPresent(path -> hint(next -> next.addRemoved(path, moment))));
+    }
+
+    /** Whether a name was removed since a moment, and all changes since the last {@link #take} are known. */
+    synchronized boolean knowsRemovalSince(Instant moment) {
+        var _ = drain();
+        return !lastRemoval.isBefore(moment) && dirty.reasonToWalk().isEmpty();
     }
 
     /** Adds what is known from elsewhere. */

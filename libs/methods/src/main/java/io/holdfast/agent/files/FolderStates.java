@@ -52,6 +52,11 @@ final class FolderStates implements StateSeries.Follower, AutoCloseable {
     /** The state that was read last, until it is stored. */
     private Optional<Read> pending = Optional.empty();
 
+    /** A walk's tree that is no state, with any piece by which to read it. The next state builds on it. */
+    private Optional<FollowedFolder.Stored> walked = Optional.empty();
+
+    private boolean wasWalked;
+
     private record Read(PieceWriter.Tree tree, Instant moment) {}
 
     FolderStates(
@@ -84,13 +89,20 @@ final class FolderStates implements StateSeries.Follower, AutoCloseable {
         DirtyTree dirty = folder.takeChanges(moment);
         Optional<PieceWriter.Tree> tree;
         if (dirty.reasonToWalk().isPresent()) {
+            boolean mayWait = !wasWalked && !monitor.isFinishing();
             tree = folder.mayWalk()
                     ? Optional.of(walk(source, dirty.reasonToWalk().get(), moment, writer))
                     : Optional.empty();
+            wasWalked |= tree.isPresent();
+            if (tree.isPresent() && mayWait && keepIfOvertaken(tree.get(), moment)) {
+                return Optional.empty();
+            }
         } else if (dirty.isEmpty()) {
-            tree = folder.stored().map(FollowedFolder.Stored::tree);
+            tree = base().map(FollowedFolder.Stored::tree);
+            wasWalked = false;
         } else {
             tree = patch(source, dirty, moment, writer);
+            wasWalked &= tree.isEmpty();
             // A huge file that is always written must leave the machine some time.
             long took = System.nanoTime() - began;
             pauseEndNanos = began + (took > Continuous.INTERVAL.toNanos() ? 2 * took : 0);
@@ -100,6 +112,27 @@ final class FolderStates implements StateSeries.Follower, AutoCloseable {
         }
         pending = tree.map(read -> new Read(read, moment));
         return tree.map(read -> new StateSeries.State(read, window.fields()));
+    }
+
+    private Optional<FollowedFolder.Stored> base() {
+        return walked.or(folder::stored);
+    }
+
+    /**
+     * A walk may lack the files that were removed while it ran, which a database still names at its moment. So its tree becomes a state
+     * only with the feed's changes, at the next moment. A source that needs walk after walk cannot wait for that.
+     */
+    private boolean keepIfOvertaken(PieceWriter.Tree tree, Instant moment) throws IOException {
+        if (folder.feed().filter(feed -> feed.knowsRemovalSince(moment)).isEmpty()) {
+            return false;
+        }
+        walked = basePiece().map(piece -> new FollowedFolder.Stored(piece, tree, moment));
+        walked.ifPresent(_ -> folder.onKept());
+        return walked.isPresent();
+    }
+
+    private Optional<PieceHeader> basePiece() throws IOException {
+        return base().isPresent() ? base().map(FollowedFolder.Stored::piece) : newestBackup();
     }
 
     /** The newest state is what a failover restores, so it must not be that of a lost disk or of an {@code rm -r}. */
@@ -176,7 +209,7 @@ final class FolderStates implements StateSeries.Follower, AutoCloseable {
         if (cache.equals(FileCacheLookup.NONE)) {
             openCache(source); // it spares a large file's unchanged chunks their encryption
         }
-        FollowedFolder.Stored before = folder.stored().orElseThrow();
+        FollowedFolder.Stored before = base().orElseThrow();
         PieceWriter.Contents was = before.tree().contents();
         try (PieceReader piece = open(before.piece(), writer.monitor())) {
             TreePatch patch = new TreePatch(dirty, piece, was.top(), moment);
@@ -202,14 +235,14 @@ final class FolderStates implements StateSeries.Follower, AutoCloseable {
 
     /** Compares a walk's tree with the state before, or else with the source's newest backup. */
     private void countChanges(ManifestEntry top, Instant moment, JobMonitor own) throws IOException {
-        Optional<FollowedFolder.Stored> stored = folder.stored();
-        Optional<PieceHeader> base = stored.isPresent() ? stored.map(FollowedFolder.Stored::piece) : newestBackup();
+        Optional<PieceHeader> base = basePiece();
         if (base.isEmpty()) {
             return;
         }
         try (PieceReader piece = open(base.get(), own)) {
-            Optional<ManifestEntry> before =
-                    FeedAudit.entryOf(piece, spec.record().dataPiece());
+            Optional<ManifestEntry> before = walked.isPresent()
+                    ? walked.map(kept -> kept.tree().contents().top())
+                    : FeedAudit.entryOf(piece, spec.record().dataPiece());
             if (before.isPresent()) {
                 var _ = window.add(
                         new ChangeWindow.Side(piece, before.get(), timeOf(base.get())),
@@ -248,18 +281,21 @@ final class FolderStates implements StateSeries.Follower, AutoCloseable {
         pending.ifPresentOrElse(
                 read -> folder.onStored(new FollowedFolder.Stored(piece, read.tree(), read.moment())),
                 () -> folder.onCommitted(piece));
+        walked = walked.filter(_ -> pending.isEmpty());
         pending = Optional.empty();
     }
 
     @Override
     public void onLacking(PieceWriter.Lacking lost) {
         pending = Optional.empty();
+        walked = Optional.empty();
         lostChunks.addAll(lost.chunks());
         folder.requireWalk("the storage has lost chunks");
     }
 
     @Override
     public void close() throws IOException {
+        walked.ifPresent(_ -> folder.requireWalk("a state was not stored"));
         cache.close();
     }
 }

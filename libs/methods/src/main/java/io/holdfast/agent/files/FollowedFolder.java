@@ -76,6 +76,11 @@ final class FollowedFolder implements AutoCloseable {
         reasonToWalk = Optional.of(reason);
     }
 
+    /** The changes that were taken last are in a tree that the job keeps, and on which it builds the next state. */
+    void onKept() {
+        reasonToWalk = Optional.empty();
+    }
+
     void onStored(Stored state) {
         stored = Optional.of(state);
         reasonToWalk = Optional.empty();

@@ -428,6 +428,21 @@ class FolderStatesIT {
     }
 
     @Test
+    void aFileThatIsRemovedDuringAWalkIsInEachStateBeforeThat() throws Exception {
+        List<Instant> ran = new ArrayList<>();
+        afterMoment = () -> {
+            ran.add(Instant.now());
+            sh(ran.size() == 4 ? "rm d2/f2" : "true");
+        };
+
+        PieceHeader piece = follow(() -> {}, () -> sh("ln d0/f0 d1/twin"), () -> {});
+
+        assertThat(walks()).isEqualTo(2);
+        assertThat(restored(piece, ran.get(3)).keySet()).anyMatch(path -> path.endsWith("d2/f2"));
+        assertThat(restored(piece, Instant.MAX)).isEqualTo(TreeDigest.of(source));
+    }
+
+    @Test
     void withoutAFeedItWalks() throws Exception {
         source = source.resolve("d4/f99");
         PieceHeader piece = follow(() -> Files.writeString(source, "later"));
