@@ -53,7 +53,7 @@ class LayeringTest {
             "site",
             "stores",
             "retention",
-            "wal",
+            "continuous",
             "roaming",
             "history",
             "rehearsal",

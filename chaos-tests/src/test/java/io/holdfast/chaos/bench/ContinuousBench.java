@@ -320,7 +320,7 @@ public final class ContinuousBench implements Callable<Integer> {
             differences.lines().limit(10).forEach(PlanOperator::tell);
             addRow(
                     "files that differ in a restore after the burst",
-                    differences.lines().count(),
+                    (double) differences.lines().count(),
                     0,
                     "files");
         }

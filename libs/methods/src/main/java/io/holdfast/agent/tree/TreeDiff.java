@@ -2,7 +2,7 @@ package io.holdfast.agent.tree;
 
 import com.google.common.collect.Iterators;
 import com.google.common.collect.PeekingIterator;
-import io.holdfast.agent.files.PathBytes;
+import com.google.common.primitives.Bytes;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.ManifestReader;
@@ -172,7 +172,8 @@ public final class TreeDiff {
             if (either == null) {
                 levels.pop();
             } else {
-                visit(PathBytes.join(level.path(), either.name()), oldEntry, newEntry);
+                byte[] slash = level.path().length == 0 ? new byte[0] : new byte[] {'/'};
+                visit(Bytes.concat(level.path(), slash, either.name()), oldEntry, newEntry);
             }
         }
     }
