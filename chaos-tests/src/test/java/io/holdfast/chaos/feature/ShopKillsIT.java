@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Timeout;
 /**
  * A continuously protected shop of PostgreSQL, MariaDB and uploads loses its site under traffic, and is recovered at the other: ten
  * times, or as often as the property {@code kills} says. The sites take turns, since the way home takes twice as long as a recovery.
- * So only the first one has warm stand-ins, and one planned move comes last. Needs root.
+ * So only the first kill is followed by a planned move, and only the first two meet warm stand-ins. Needs root.
  */
 class ShopKillsIT {
     private static final int KILLS = Integer.getInteger("kills", 10);
@@ -96,7 +96,7 @@ class ShopKillsIT {
             shop-prepare)
                 mariadb-admin ping || setsid -f mariadbd --user=mysql --innodb-log-file-size=8M --log-bin=log --binlog-format=ROW &>>/opt/mariadb.log
                 until mariadb-admin ping &>/dev/null; do sleep 0.2; done ;;
-            shop-start) touch /run/shop; setsid -f flock -n /run/shop.lock python3 %1$s/shop.py %1$s/journals &>>%1$s/logs/shop.log ;;
+            shop-start) touch /run/shop; setsid -f flock -n /run/shop.lock python3 $SHOP/shop.py $SHOP/journals &>>$SHOP/logs/shop.log ;;
             shop-check) test -e /run/shop-ready ;;
             shop-stop) rm -f /run/shop /run/shop-ready; flock /run/shop.lock true ;;
         esac
@@ -115,7 +115,7 @@ class ShopKillsIT {
         cluster.processes.discard(List.of("agent-crit-local", "agent-crit-dr"));
         cluster.says(0, "schedule", "set", "nightly", "--cron", "0 0 29 2 *", "--yes");
         Files.writeString(cluster.folder.resolve("shop.py"), APPLICATION);
-        Files.writeString(cluster.folder.resolve("shop"), HOOK.formatted(cluster.folder));
+        Files.writeString(cluster.folder.resolve("shop"), HOOK.replace("$SHOP", cluster.folder.toString()));
         cluster.sh("chmod 711 .; chmod 755 shop; cp shop postgres; mkdir journals");
         addClient("db1", 11, "--source " + POSTGRES);
         addClient("web1", 12, "--source %s --source %s".formatted(UPLOADS, MARIADB));
@@ -233,15 +233,18 @@ class ShopKillsIT {
             awaitSteadyProtection();
             releaseLateBackups();
             killAndRecover(kill, active);
-            if (kill == 0) {
+            if (kill == 1) {
                 CLIENTS.forEach(client -> holdfast("client set %s --warm false --yes".formatted(client)));
             }
             restart(active);
             active = active.peer();
+            if (kill == 0) {
+                awaitSteadyProtection();
+                releaseLateBackups();
+                move(Site.LOCAL);
+                active = Site.LOCAL;
+            }
         }
-        awaitSteadyProtection();
-        releaseLateBackups();
-        move(active.peer());
         assertThat(faults).isEmpty();
     }
 

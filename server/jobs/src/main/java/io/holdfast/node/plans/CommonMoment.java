@@ -9,6 +9,7 @@ import io.holdfast.node.api.PlanRun.TaskState;
 import io.holdfast.node.api.RestorePointApi.Aim;
 import io.holdfast.node.api.RestorePointApi.PendingWal;
 import io.holdfast.node.api.RunMode;
+import io.holdfast.node.jobs.JobMachine;
 import io.holdfast.node.state.MachineFiles;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries.Client;
@@ -20,6 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -122,7 +124,9 @@ final class CommonMoment {
     private Optional<Long> reachOf(Member member, boolean isAsked) {
         while (true) {
             TaskLookup.Answer answer = member.lookup().resolveAlone(member.client());
-            PendingWal pending = answer.resolution().pendingWal();
+            PendingWal pending = Optional.ofNullable(answer.resolution().pendingWal())
+                    .filter(some -> some.listing() || some.jobs().stream().anyMatch(job -> isInService(member, job)))
+                    .orElse(null);
             // Only the listed states tell which moments there are around the one that is asked for.
             boolean endsJobs = pending != null && isAsked && run.changesClients() && member.hasStates();
             if (pending == null || !(pending.listing() || endsJobs)) {
@@ -140,6 +144,16 @@ final class CommonMoment {
             }
             LockSupport.parkNanos(POLL_INTERVAL.toNanos());
         }
+    }
+
+    /** After a failover, a job also begins on the machine that is yet to be restored, and adds nothing. */
+    private boolean isInService(Member member, UUID job) {
+        ClusterState now = context.stateStore().state();
+        return now.job(job)
+                .map(open -> JobMachine.siteOf(open, member.client().view()))
+                .filter(machine -> RunPlanner.isInService(
+                        now, member.client(), member.lookup().task().subject(), machine))
+                .isPresent();
     }
 
     private static Optional<Long> timeOf(TaskLookup.Answer answer) {

@@ -9,6 +9,7 @@ import io.holdfast.node.state.BackupFactsReader;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Coverage;
 import io.holdfast.standard.Micros;
 import java.time.Instant;
@@ -34,6 +35,14 @@ record RecoveryPoint(String source, CatalogRecord backup, Optional<Instant> unti
     /** The time of the data, in epoch microseconds. */
     long micros() {
         return until.map(Micros::of).orElseGet(() -> microsOf(backup));
+    }
+
+    /** A log that reaches a moment also has the transactions that followed while it was read. This leaves them out. */
+    RecoveryPoint endingAt(long micros) {
+        boolean isLog = Continuous.isOf(backup) && !Continuous.hasStates(backup);
+        return isLog && micros() == micros
+                ? new RecoveryPoint(source, backup, Optional.of(Micros.toInstant(micros)), checkpoint)
+                : this;
     }
 
     static long microsOf(CatalogRecord backup) {

@@ -2,6 +2,7 @@ package io.holdfast.node.plans;
 
 import io.holdfast.node.api.BackupFacts;
 import io.holdfast.node.api.BackupQuery;
+import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.api.PlanRun.Kind;
 import io.holdfast.node.api.PlanRun.Task;
@@ -15,6 +16,7 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.EndReason;
 import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Source;
@@ -135,6 +137,9 @@ record RestoreReport(ClusterState state, PlanRun run, Task task, Client client, 
             return "This backup or a later one is incomplete; see: holdfast backups --client %s. "
                     .formatted(client.name());
         }
+        if (isBehindMoment(backup)) {
+            return "It is older than the run's other continuous sources, which may name data that it lacks. ";
+        }
         List<String> stored = BackupFacts.of(backup).sources();
         if (!Source.isNamed(task.subject())
                 && stored.stream().noneMatch(one -> ClientResource.isIn(task.subject(), one))) {
@@ -147,6 +152,17 @@ record RestoreReport(ClusterState state, PlanRun run, Task task, Client client, 
         return run.mode() == RunMode.TEST && Purpose.of(run, task) == Purpose.PREVIEW && !isWarm
                 ? "It is not warm, so it was only compared, and a run takes longer. "
                 : "";
+    }
+
+    private boolean isBehindMoment(CatalogRecord backup) {
+        Moment common = run.moment();
+        RecoveryPoint point = new RecoveryPoint(
+                task.subject(), backup, RestoreSpec.of(job.job()).until());
+        return common != null
+                && run.mode() != RunMode.TEST
+                && client.view().continuous()
+                && Continuous.isPossible(task.subject())
+                && point.micros() < common.micros();
     }
 
     private boolean hasIncompleteSince(CatalogRecord chosen, List<CatalogRecord> backups) {

@@ -103,13 +103,16 @@ record TaskLookup(PlanContext context, PlanRun run, Task task) {
     Answer resolve(Client client) {
         Answer own = resolve(client, wish(client));
         Moment common = run.moment();
-        if (common == null
-                || own.point()
-                        .filter(point -> Continuous.isOf(point.backup()) && point.micros() > common.micros())
-                        .isEmpty()) {
+        if (common == null) {
             return own;
         }
-        return resolve(client, Aim.STATE_FROM, common.micros());
+        boolean isAhead = own.point()
+                .filter(point -> Continuous.isOf(point.backup()) && point.micros() > common.micros())
+                .isPresent();
+        Answer answer = isAhead ? resolve(client, Aim.STATE_FROM, common.micros()) : own;
+        return run.tasksOf(Kind.RESTORE).size() == 1
+                ? answer
+                : new Answer(answer.resolution(), answer.point().map(point -> point.endingAt(common.micros())));
     }
 
     /** As {@link #resolve(Client)}, whatever moment the run has. */
