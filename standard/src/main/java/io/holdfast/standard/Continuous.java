@@ -65,6 +65,11 @@ public final class Continuous {
         return !Source.isNamed(source) || source.startsWith(SourceKind.LIBVIRT.method() + "://");
     }
 
+    /** The last multiple of {@link #INTERVAL} up to a moment. A plan may have to go back to it, for the sake of its other sources. */
+    public static Instant sharedMoment(Instant moment) {
+        return Instant.ofEpochSecond(moment.getEpochSecond() / INTERVAL.toSeconds() * INTERVAL.toSeconds());
+    }
+
     /** Whether a backup is continuous, and has single states. */
     public static boolean hasStates(CatalogRecord piece) {
         return isOf(piece) && hasStates(piece.dataPiece());

@@ -63,7 +63,6 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiPredicate;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 import java.util.stream.Stream;
@@ -507,7 +506,8 @@ public final class ContinuousJobs {
         // state.
         boolean isUnobserved = !isLeader.getAsBoolean() && rules.openJob().isPresent();
         Optional<Instant> here = rules.openJob().filter(_ -> isUnobserved).flatMap(arrived::of);
-        Double stored = lagSeconds(live, CheckpointProgress::storedUntil, here.or(() -> all.coveredUntil(false)));
+        Double stored = lagSeconds(
+                live.flatMap(CheckpointProgress::storedUntil).or(() -> here).or(() -> all.coveredUntil(false)));
         Optional<String> problem = queries.noBackupReason(client, queries.activeSite())
                 .or(() -> live.isEmpty() && !isUnobserved ? blockingReason(queries, client, rules) : Optional.empty())
                 .or(() -> Optional.of("no job has stored any for minutes")
@@ -515,10 +515,10 @@ public final class ContinuousJobs {
         return new ClientView.Wal(
                 source,
                 stored,
-                lagSeconds(
-                        live,
-                        CheckpointProgress::protectedUntil,
-                        here.filter(_ -> arrived.site() != queries.activeSite()).or(() -> all.coveredUntil(true))),
+                lagSeconds(live.flatMap(CheckpointProgress::protectedUntil)
+                        .or(() -> here.filter(_ -> arrived.site() != queries.activeSite()))
+                        .or(() -> all.coveredUntil(true))
+                        .map(moment -> client.view().continuous() ? Continuous.sharedMoment(moment) : moment)),
                 problem.orElse(null),
                 isLeader.getAsBoolean() ? isAdoptionPending(queries.state(), client, all) : null);
     }
@@ -569,13 +569,8 @@ public final class ContinuousJobs {
         return Optional.of(why + next);
     }
 
-    private @Nullable Double lagSeconds(
-            Optional<CheckpointProgress> live,
-            Function<CheckpointProgress, Optional<Instant>> until,
-            Optional<Instant> catalogued) {
-        return live.flatMap(until)
-                .or(() -> catalogued)
-                .map(moment ->
+    private @Nullable Double lagSeconds(Optional<Instant> until) {
+        return until.map(moment ->
                         Math.max(0, Duration.between(moment, clock.instant()).toMillis()) / 1e3)
                 .orElse(null);
     }

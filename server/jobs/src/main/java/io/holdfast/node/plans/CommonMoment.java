@@ -77,8 +77,7 @@ final class CommonMoment {
         }
         if (run.mode() == RunMode.TEST) {
             // A test ends the jobs, and so has each source beyond its start.
-            long step = Micros.of(Continuous.INTERVAL);
-            return Optional.of(run.started().micros() / step * step)
+            return Optional.of(Micros.of(Continuous.sharedMoment(run.started().toInstant())))
                     .filter(_ -> !run.request().dryRun());
         }
         Optional<Long> asked = Optional.ofNullable(run.request().atMicros())
