@@ -32,6 +32,7 @@ final class Fanotify implements AutoCloseable {
     private static final long OTHER_EVENTS = 0x2 | 0x4 | 0x8 | 0x80 | 0x100 | 0x40000000;
 
     private static final long OVERFLOW = 0x4000;
+    private static final long FIONREAD = 0x541B;
     private static final int ESTALE = 116;
 
     /** A {@code struct file_handle} follows the event's metadata, a header and the file system's id. */
@@ -103,16 +104,13 @@ final class Fanotify implements AutoCloseable {
     }
 
     private ByteBuffer read() throws IOException {
-        try {
-            long bytes = Posix.call(
-                    "read", mount, (_, state) -> (long) READ.invokeExact(state, fd, buffer, (long) BUFFER_BYTES));
-            return ByteBuffer.wrap(buffer.asSlice(0, bytes).toArray(JAVA_BYTE)).order(ByteOrder.nativeOrder());
-        } catch (Posix.Failure e) {
-            if (e.errno() != Posix.EAGAIN) {
-                throw e;
-            }
+        // An empty queue would fail the read, and twenty exceptions a second are a fifth of an idle agent's work.
+        if (Posix.ioctl(fd, FIONREAD, 0, mount) == 0) {
             return ByteBuffer.allocate(0);
         }
+        long bytes = Posix.call(
+                "read", mount, (_, state) -> (long) READ.invokeExact(state, fd, buffer, (long) BUFFER_BYTES));
+        return ByteBuffer.wrap(buffer.asSlice(0, bytes).toArray(JAVA_BYTE)).order(ByteOrder.nativeOrder());
     }
 
     private void pass(ByteBuffer event, int mountFd, Map<ByteBuffer, Optional<String>> folders, Sink sink)

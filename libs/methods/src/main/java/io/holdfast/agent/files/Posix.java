@@ -543,7 +543,7 @@ final class Posix {
     }
 
     /** Runs an ioctl whose argument points to an int, and returns that int's new value. */
-    private static int ioctl(int fd, long request, int number, byte[] path) throws Failure {
+    static int ioctl(int fd, long request, int number, byte[] path) throws Failure {
         SyscallBuffer memory = SyscallBuffer.begin();
         MemorySegment argument = memory.allocateFrom(JAVA_LONG, Integer.toUnsignedLong(number));
         call("flags of", path, memory, (arena, state) -> (int) IOCTL.invokeExact(state, fd, request, argument));
