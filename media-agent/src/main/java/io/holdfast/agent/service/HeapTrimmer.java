@@ -17,9 +17,14 @@ final class HeapTrimmer {
     /** The number of consecutive idle checks (five seconds) that triggers a collection. */
     static final int IDLE_CHECKS = 20;
 
+    /** Fewer busy checks in a row are a continuous job's state, after which a collection would free nothing. */
+    private static final int WORK_CHECKS = 3;
+
     private long sizeAfterCollection;
     private long lastUsedBytes;
     private int idleChecks;
+ private int busyChecks;
+ private boolean hasWorked = true;
 
     HeapTrimmer(long size, long used) {
         recordCollection(size, used);
@@ -50,8 +55,13 @@ final class HeapTrimmer {
         boolean idle = used >= lastUsedBytes && used - lastUsedBytes < IDLE_THRESHOLD_BYTES;
         idleChecks = idle ? Math.min(idleChecks + 1, IDLE_CHECKS + 1) : 0;
         lastUsedBytes = used;
-        return idleChecks == IDLE_CHECKS
-                || size - sizeAfterCollection >= Math.max(MIN_GROWTH_BYTES, sizeAfterCollection / 4);
+        busyChecks = idle ? 0 : Math.min(busyChecks + 1, WORK_CHECKS);
+        hasWorked |= busyChecks == WORK_CHECKS || size > sizeAfterCollection;
+        if (hasWorked && idleChecks == IDLE_CHECKS) {
+            hasWorked = false;
+            return true;
+        }
+        return size - sizeAfterCollection >= Math.max(MIN_GROWTH_BYTES, sizeAfterCollection / 4);
     }
 
     void recordCollection(long size, long used) {

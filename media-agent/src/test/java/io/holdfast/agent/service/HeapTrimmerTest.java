@@ -18,7 +18,13 @@ class HeapTrimmerTest {
     }
 
     @Test
-    void collectsOnceAfterEachJob() {
+    void aShortStepEveryFewSecondsIsNoJob() {
+        HeapTrimmer trimmer = new HeapTrimmer(60 * MB, 20 * MB);
+        assertThat(IntStream.range(1, 1000).filter(check -> trimmer.shouldCollect(60 * MB, (20 + check / 30 % 5) * MB)))
+                .containsExactly(HeapTrimmer.IDLE_CHECKS);
+    }
+
+    @Test void collectsOnceAfterEachJob() {
         HeapTrimmer trimmer = new HeapTrimmer(60 * MB, 20 * MB);
         for (int job = 0; job < 2; job++) {
             for (int check = 1; check < 100; check++) {

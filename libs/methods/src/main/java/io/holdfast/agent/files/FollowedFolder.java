@@ -19,8 +19,8 @@ final class FollowedFolder implements AutoCloseable {
     /** Walks take a tenth of a core. */
     private static final int WALK_COST_FACTOR = 10;
 
-    /** With a feed, walks are rare, and one may begin at once if that share was kept over this time. */
-    private static final Duration WALK_CREDIT = Duration.ofMinutes(10);
+    /** With a feed, walks are rare, but a burst needs several in a row. One may begin at once if that share was kept over this time. */
+    private static final Duration WALK_CREDIT = Duration.ofHours(1);
 
     /** A state that the storage has, and the last moment at which the source was so. */
     record Stored(PieceHeader piece, PieceWriter.Tree tree, Instant moment) {}
