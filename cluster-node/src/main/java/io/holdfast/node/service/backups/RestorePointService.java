@@ -29,6 +29,7 @@ public record RestorePointService(
     public Resolution restorePoint(Wish wish) {
         StateQueries current = queries.get();
         Client client = current.client(wish.client());
+        List<ClientView.Wal> status = continuousStatus.apply(client);
         Set<String> notes = new LinkedHashSet<>();
         List<StoredBackup> backups = BackupPages.from(
                         new PieceFilter(client.id().toString(), PieceFilter.MOST), page -> {
@@ -39,12 +40,7 @@ public record RestorePointService(
                 .map(StoredBackup::of)
                 .toList();
         Resolution answer = RestorePointResolver.resolve(
-                new ClusterHistory(
-                        current.state(),
-                        client.id(),
-                        backups::stream,
-                        pieces::ls,
-                        () -> continuousStatus.apply(client)),
+                new ClusterHistory(current.state(), client.id(), backups::stream, pieces::ls, status),
                 wish,
                 Micros.now(clock));
         notes.addAll(answer.notes());

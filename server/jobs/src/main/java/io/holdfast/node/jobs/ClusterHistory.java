@@ -27,13 +27,14 @@ import java.util.stream.Stream;
  *
  * @param listed the client's backups, newest first
  * @param ls asks an agent for the names in a backup
+ * @param continuousStatus read before the backups, or a checkpoint that is listed in between would be neither among them nor awaited
  */
 public record ClusterHistory(
         ClusterState state,
         UUID client,
         Supplier<Stream<StoredBackup>> listed,
         Function<Requests.Listing, List<EntryView>> ls,
-        Supplier<List<ClientView.Wal>> continuousStatus)
+        List<ClientView.Wal> continuousStatus)
         implements BackupHistory {
 
     @Override
@@ -71,7 +72,7 @@ public record ClusterHistory(
                                 && ClientResource.isIn(source, sourceOf(job)))
                         .map(job -> new Shipper(job.id(), job.openedMicros()))
                         .toList(),
-                continuousStatus.get().stream()
+                continuousStatus.stream()
                         .filter(status -> ClientResource.isIn(source, status.source()))
                         .findFirst());
     }

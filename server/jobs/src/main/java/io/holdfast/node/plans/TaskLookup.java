@@ -4,6 +4,7 @@ import io.grpc.StatusRuntimeException;
 import io.holdfast.agent.proto.v1.DescribeRequest;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.node.api.ApiException;
+import io.holdfast.node.api.ClientView;
 import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.api.PlanRun.Kind;
@@ -129,6 +130,7 @@ record TaskLookup(PlanContext context, PlanRun run, Task task) {
 
     private Answer resolve(Client client, Wish wish) {
         ClusterState state = context.stateStore().state();
+        List<ClientView.Wal> status = context.continuousStatus().apply(client);
         boolean needsProtected = isOtherMachine(client);
         Set<UUID> unprotected = state.jobsOf(client.id()).stream()
                 .filter(job -> needsProtected && job.isUnprotectedPiece())
@@ -138,12 +140,7 @@ record TaskLookup(PlanContext context, PlanRun run, Task task) {
                 .filter(row -> !unprotected.contains(row.piece()))
                 .toList();
         Resolution resolution = RestorePointResolver.resolve(
-                new ClusterHistory(
-                        state,
-                        client.id(),
-                        RecoveryPoint.describe(state, backups),
-                        context.ls(),
-                        () -> context.continuousStatus().apply(client)),
+                new ClusterHistory(state, client.id(), RecoveryPoint.describe(state, backups), context.ls(), status),
                 wish,
                 context.nowMicros());
         return new Answer(resolution, RecoveryPoint.of(task.subject(), resolution, backups));

@@ -174,7 +174,7 @@ public final class WarmCopies {
                 .toList();
         // This runs each second, so it asks no agent, and waits for no running job.
         BackupHistory history = new ClusterHistory(
-                queries.state(), client.id(), RecoveryPoint.describe(queries.state(), rows), _ -> List.of(), List::of);
+                queries.state(), client.id(), RecoveryPoint.describe(queries.state(), rows), _ -> List.of(), List.of());
         Wish wish = new Wish(client.name(), source, Aim.NEWEST, null, unclean, null);
         return RecoveryPoint.of(source, RestorePointResolver.resolve(history, wish, nowMicros), rows);
     }
