@@ -148,10 +148,14 @@ public record ClientResource(
         long followed = sources.stream().filter(Continuous::isPossible).count();
         if (continuous && (followed == 0 || followed > MAX_CONTINUOUS_SOURCES || roaming)) {
             throw new FormatException(
-                    "client",
-                    name,
-                    "1 to %d sources that are folders, pgbase://, mariadb://, mysql:// or libvirt://, and no --roaming; or no --continuous"
-                            .formatted(MAX_CONTINUOUS_SOURCES));
+                    "Client '%s' cannot be continuous: %s"
+                            .formatted(
+                                    name,
+                                    roaming
+                                            ? "it is roaming"
+                                            : "it has %d sources that are folders, pgbase://, mariadb://, mysql:// or libvirt://, and needs 1 to %d"
+                                                    .formatted(followed, MAX_CONTINUOUS_SOURCES)),
+                    "other sources, or no --continuous");
         }
         if (warm && (drAddress.isEmpty() || device)) {
             throw new FormatException(

@@ -162,7 +162,7 @@ final class ServiceWiring {
                 controller,
                 storage.keyring::fingerprintOnDisk,
                 () -> Stream.concat(jobs.scheduler.waitReasons(), jobs.runner.waitReasons()),
-                jobs.continuous::replicatedCheckpoint);
+                jobs.continuous);
         parts.own(status::close);
         rehearsals = new RehearsalRunner(
                 config,

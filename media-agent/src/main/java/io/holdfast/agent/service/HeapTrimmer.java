@@ -23,8 +23,8 @@ final class HeapTrimmer {
     private long sizeAfterCollection;
     private long lastUsedBytes;
     private int idleChecks;
- private int busyChecks;
- private boolean hasWorked = true;
+    private int busyChecks;
+    private boolean hasWorked = true;
 
     HeapTrimmer(long size, long used) {
         recordCollection(size, used);

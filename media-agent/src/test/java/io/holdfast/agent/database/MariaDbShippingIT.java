@@ -1,6 +1,7 @@
 package io.holdfast.agent.database;
 
 import static io.holdfast.agent.database.ClientMachine.complete;
+import static io.holdfast.agent.database.ClientMachine.failed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.agent.database.ClientMachine.Backup;
@@ -91,6 +92,21 @@ class MariaDbShippingIT extends BinlogShippingContract {
         complete(client.restore(follow("shop", dump).complete(), "mariadb://shop2"));
         assertThat(whole("shop2")).isEqualTo(whole("shop"));
         assertThat(sql("shop2", "SELECT NEXTVAL(s) > 5001")).isEqualTo("1");
+    }
+
+    @Test
+    void aSocketThatTheReplayCannotReachIsRefusedInADryRun() throws Exception {
+        String db = database();
+        Backup dump = dump(db);
+        insert(db, "logged");
+        Backup log = follow(db, dump).complete();
+        client.sh("chmod 700 maria.sock");
+        try {
+            assertThat(failed(client.restore(log, source(db + "copy"), order -> order.setDryRun(true))))
+                    .contains("cannot reach the socket");
+        } finally {
+            client.sh("chmod 777 maria.sock");
+        }
     }
 
     @Test

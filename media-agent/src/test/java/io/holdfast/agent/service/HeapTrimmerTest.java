@@ -24,7 +24,8 @@ class HeapTrimmerTest {
                 .containsExactly(HeapTrimmer.IDLE_CHECKS);
     }
 
-    @Test void collectsOnceAfterEachJob() {
+    @Test
+    void collectsOnceAfterEachJob() {
         HeapTrimmer trimmer = new HeapTrimmer(60 * MB, 20 * MB);
         for (int job = 0; job < 2; job++) {
             for (int check = 1; check < 100; check++) {

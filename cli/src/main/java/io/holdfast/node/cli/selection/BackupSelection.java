@@ -331,7 +331,13 @@ public record BackupSelection(PieceView piece, String path, Optional<Instant> st
                                         CliFormat.time(
                                                 Moment.at(state.orElse(Continuous.coveredUntil(piece.optional())))),
                                         piece.piece())
-                        : "From the backup of %s, id %s.".formatted(CliFormat.time(piece.backupTime()), piece.piece()));
+                        : piece.facts().isContinuous()
+                                ? "From backup %s, whose log reaches to %s."
+                                        .formatted(
+                                                piece.piece(),
+                                                CliFormat.time(Moment.at(Continuous.coveredUntil(piece.optional()))))
+                                : "From the backup of %s, id %s."
+                                        .formatted(CliFormat.time(piece.backupTime()), piece.piece()));
         warnings().forEach(output::note);
     }
 

@@ -1,7 +1,6 @@
 package io.holdfast.node.service.status;
 
 import io.holdfast.catalog.CatalogStatus;
-import io.holdfast.chunk.PieceHeader;
 import io.holdfast.common.SecurityAlarmLog;
 import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.api.Caller;
@@ -13,6 +12,7 @@ import io.holdfast.node.api.ReconcileView;
 import io.holdfast.node.api.RpoAtRisk;
 import io.holdfast.node.api.SitesView;
 import io.holdfast.node.api.StatusView;
+import io.holdfast.node.continuous.ContinuousJobs;
 import io.holdfast.node.health.MachineHealthChecks;
 import io.holdfast.node.health.ProtectionHealthChecks;
 import io.holdfast.node.jobs.DrProtectionRecorder;
@@ -81,7 +81,7 @@ public final class StatusService {
     private final Supplier<Mbr> mbr;
     private final HealthCollector healthCollector;
     private final InstantSource clock;
-    private final Function<JobRecord, Optional<PieceHeader>> replicatedCheckpoint;
+    private final ContinuousJobs continuousJobs;
     private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
     private final SiteStateMachineDriver controller;
     private final Supplier<Optional<String>> keyring;
@@ -103,8 +103,8 @@ public final class StatusService {
             SiteStateMachineDriver controller,
             Supplier<Optional<String>> keyring,
             Supplier<Stream<WaitReason>> waitReasons,
-            Function<JobRecord, Optional<PieceHeader>> replicatedCheckpoint) {
-        this.replicatedCheckpoint = replicatedCheckpoint;
+            ContinuousJobs continuousJobs) {
+        this.continuousJobs = continuousJobs;
         this.nodeId = nodeId;
         this.site = site;
         this.stateStore = stateStore;
@@ -185,7 +185,7 @@ public final class StatusService {
                 healthCollector.alarms().stream().map(StatusService::alarm).toList(),
                 shipping.linkView(active, peerMonitor).orElse(null),
                 controller.isServing() ? WaitReason.count(waitReasons.get()) : null,
-                WarmCopies.views(queries, Micros.now(clock), replicatedCheckpoint));
+                WarmCopies.views(queries, Micros.now(clock), continuousJobs::replicatedCheckpoint));
     }
 
     /** Some problems, such as a silent agent, are known to the leader alone. A node's question is not passed on. */
@@ -527,6 +527,7 @@ public final class StatusService {
         return state.replicationStatus().mode() == ReplicationStatus.Mode.SYNC
                         && catchUp.done()
                         && protectionRecorder.areAllShownProtected(state)
+                        && !continuousJobs.awaitsReturnedCheckpoints(state)
                 ? "DONE"
                 : "CATCHUP";
     }

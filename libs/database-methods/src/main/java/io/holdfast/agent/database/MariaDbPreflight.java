@@ -2,6 +2,7 @@ package io.holdfast.agent.database;
 
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.agent.stream.ExternalProgram;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -67,11 +68,28 @@ record MariaDbPreflight(MariaDbClientRunner server, JobMonitor monitor) {
         if (replaysLogs && !grants.managesAccounts(session.database())) {
             throw lacking(session, "replay logs", " WITH GRANT OPTION");
         }
+        if (replaysLogs) {
+            requireOpenSocket();
+        }
         if (server.sql(monitor, "SELECT @@read_only").matches("1|ON")
                 && Stream.of("SUPER", "READ_ONLY ADMIN", "CONNECTION_ADMIN")
                         .noneMatch(one -> grants.hasGlobal(one, session.database()))) {
             throw JobFailed.refusal(
                     "Nothing was restored: this server is read-only. Restore on its primary, or run: SET GLOBAL read_only = OFF");
+        }
+    }
+
+    /** A log is replayed without the agent's rights. */
+    private void requireOpenSocket() throws IOException {
+        Optional<String> socket = server.server().get("socket");
+        if (socket.isPresent()
+                && ExternalProgram.of("sh", "-c", "test -w \"$0\" || echo closed", socket.get())
+                        .runAs(DatabaseConnectionConfig.userIfRoot("nobody"))
+                        .runForText(monitor, "")
+                        .equals("closed")) {
+            throw JobFailed.refusal(
+                    "Nothing was restored: logs are replayed as the user nobody, who cannot reach the socket %s. Move it to a folder that all may enter, such as /run/mysqld"
+                            .formatted(socket.get()));
         }
     }
 

@@ -143,6 +143,13 @@ final class Answers {
                 "Choose a moment that it has, or name none for the newest state");
     }
 
+    Outcome toCome(Instant moment) {
+        return refuse(
+                Reason.GAP,
+                time(moment) + " is in the future",
+                "Check the date and the time zone. For the newest data, name no time");
+    }
+
     Outcome noLaterBackup(String source, Instant moment, Optional<String> machine) {
         return refuse(
                 Reason.GAP,

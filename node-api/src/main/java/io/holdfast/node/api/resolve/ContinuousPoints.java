@@ -102,6 +102,12 @@ final class ContinuousPoints {
                 .map(one -> new Outcome.Found(one, Optional.of(moment)));
     }
 
+    /** Whether a listed or running job has anything after a scheduled backup. */
+    boolean isFollowedAfter(StoredBackup scheduled) {
+        return reachesBeyond(scheduled.micros())
+                || !history.shipping(source).jobs().isEmpty();
+    }
+
     /** Whether a listed backup has a later moment, so that a running job can add nothing up to this one. */
     boolean reachesBeyond(long micros) {
         return reaching(micros).anyMatch(one -> Micros.of(one.walEnd()) >= micros);

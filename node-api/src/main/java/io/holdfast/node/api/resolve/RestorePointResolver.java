@@ -186,8 +186,8 @@ public final class RestorePointResolver {
                         || new ContinuousPoints(history, part, false, nowMicros)
                                 .lastUpTo(limitMicros, Optional.of(backup))
                                 .isPresent())
-                .forEach(part ->
-                        notes.add("%s is protected continuously. For its later changes, restore %s:%1$s by itself."
+                .forEach(
+                        part -> notes.add("%s has continuous backups. For its later changes, restore %s:%1$s by itself."
                                 .formatted(part, wish.client())));
     }
 
@@ -223,7 +223,7 @@ public final class RestorePointResolver {
             database()
                     .filter(named -> !WalSource.isBase(named)
                             && !Continuous.hasStates(named)
-                            && !history.shipping(named).jobs().isEmpty())
+                            && new ContinuousPoints(history, named, false, nowMicros).isFollowedAfter(found.backup()))
                     .ifPresent(_ -> notes.add(
                             "The log after that backup is not replayed. For the moment itself, use --until."));
         }
@@ -277,6 +277,9 @@ public final class RestorePointResolver {
         Optional<Service> service = history.serviceAt(database, limitMicros).or(() -> inferService(database));
         if (service.isEmpty()) {
             return answers.unknownMachine(database, moment);
+        }
+        if (Moment.isToCome(limitMicros, nowMicros)) {
+            return answers.toCome(moment);
         }
         KeptLogs kept = new KeptLogs(history, answers, database);
         if (!WalSource.isBase(database)) {

@@ -528,9 +528,21 @@ public final class ContinuousJobs {
         return MACHINES.stream()
                         .anyMatch(machine -> jobToAdopt(rules.forMachine(machine, client.view()))
                                 .isPresent())
-                || recentReturns(state).stream()
-                        .map(report -> new Return(report.lineage(), report.lastIndex(), client.id()))
-                        .anyMatch(key -> !List.of().equals(awaitedCheckpoints.get(key)));
+                || awaitsReturned(state, client);
+    }
+
+    private boolean awaitsReturned(ClusterState state, Client client) {
+        return recentReturns(state).stream()
+                .map(report -> new Return(report.lineage(), report.lastIndex(), client.id()))
+                .anyMatch(key -> !List.of().equals(awaitedCheckpoints.get(key)));
+    }
+
+    /** Whether a returned site may have checkpoints that are no backups yet. Only the leader knows any. */
+    public boolean awaitsReturnedCheckpoints(ClusterState state) {
+        return isLeader.getAsBoolean()
+                && StateQueries.of(state).clients().stream()
+                        .anyMatch(client ->
+                                !ContinuousPlanner.sourcesOf(state, client).isEmpty() && awaitsReturned(state, client));
     }
 
     private Optional<String> blockingReason(StateQueries queries, Client client, ContinuousJobRules rules) {

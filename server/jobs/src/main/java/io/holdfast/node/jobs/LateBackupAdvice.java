@@ -14,6 +14,7 @@ import java.util.Comparator;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
@@ -42,7 +43,7 @@ public record LateBackupAdvice(String client, List<LateBackup> backups, boolean 
 
     /** What is lacking, and how to get it. */
     public String problem() {
-        return "Production %s what client %s wrote at %s from %s to %s, in %s. That is kept in %s, %s. To get it: %s"
+        return "Production %s what client %s wrote at %s from %s to %s, in %s. %s is kept in %s, %s. To get it: %s"
                 .formatted(
                         backups.getFirst().isLeftBehind() ? "may lack" : "lacks",
                         client,
@@ -56,9 +57,16 @@ public record LateBackupAdvice(String client, List<LateBackup> backups, boolean 
                                 .flatMap(late -> late.clientSources().stream())
                                 .distinct()
                                 .collect(Collectors.joining(", "))),
+                        endsAtOnce() ? "That" : "Some sources end earlier. What they have",
                         Counts.of(backups.size(), "backup"),
                         allHeld ? "now on hold" : "not on hold yet",
                         restoreCommands());
+    }
+
+    private boolean endsAtOnce() {
+        Map<List<String>, Long> ends = backups.stream()
+                .collect(Collectors.toMap(LateBackup::clientSources, LateBackup::untilMicros, Math::max));
+        return Set.copyOf(ends.values()).size() == 1;
     }
 
     public String releaseCommand() {

@@ -10,6 +10,7 @@ import io.holdfast.standard.SourceKind;
 import io.holdfast.standard.WalSource;
 import java.util.List;
 import java.util.UUID;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -40,6 +41,13 @@ final class LateWrites {
         return !Source.isNamed(source) || Source.parse(source).isTree();
     }
 
+    /** A dump of MariaDB brings the one before along, which is another one each time. */
+    private static boolean isEarlierDump(String source, PathChange change) {
+        String path = ("/" + change.path())
+                .replaceFirst("^/+(" + Pattern.quote(Source.path(source).substring(1)) + "/)?", "");
+        return source.startsWith(SourceKind.MARIADB.method() + "://") && path.startsWith("before/");
+    }
+
     static TaskResult unknown(String why) {
         return new TaskResult(
                 TaskState.WARNING,
@@ -50,9 +58,9 @@ final class LateWrites {
     static TaskResult of(String source, UUID restored, UUID late, ChangeList changes) {
         // The empty files of a dump are its notes, such as its time.
         List<PathChange> written = changes.changes().stream()
-                .filter(change -> isFiles(source) || change.bytes() > 0)
+                .filter(change -> isFiles(source) || (change.bytes() > 0 && !isEarlierDump(source, change)))
                 .toList();
-        if (written.isEmpty()) {
+        if (written.isEmpty() && !changes.more()) {
             return TaskResult.done("The old machine has written nothing since the last backup");
         }
         if (!isFiles(source)) {

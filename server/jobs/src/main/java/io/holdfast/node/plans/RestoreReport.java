@@ -56,7 +56,10 @@ record RestoreReport(ClusterState state, PlanRun run, Task task, Client client, 
                 .or(() -> backup.map(RestoreReport::timeOf))
                 .map(moment -> "As of " + moment + ". ")
                 .orElse("");
-        TaskResult result = TaskResult.of(job, caveat + time);
+        String later = run.request().dryRun() && run.mode() == RunMode.MOVE
+                ? "The move itself takes a new backup, with all later changes. "
+                : "";
+        TaskResult result = TaskResult.of(job, caveat + time + later);
         return caveat.isEmpty() ? result : new TaskResult(TaskState.WARNING, result.message());
     }
 

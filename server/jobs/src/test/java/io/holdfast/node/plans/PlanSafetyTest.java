@@ -12,6 +12,7 @@ import io.holdfast.node.plans.RestoreRules.Verdict;
 import io.holdfast.node.state.MachineFiles;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.Source;
 import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -84,8 +85,21 @@ class PlanSafetyTest {
         assertThat(lateWrites("/srv", 0)).as("an empty file").isEqualTo(TaskState.WARNING);
     }
 
+    @Test
+    void theEarlierDumpInADumpIsNoLateWrite() {
+        String folder = Source.path("mariadb://before");
+        assertThat(lateWrites("mariadb://before", folder + "/before/dump.sql", 9))
+                .isEqualTo(TaskState.DONE);
+        assertThat(lateWrites("mariadb://before", "/before/dump.sql", 9)).isEqualTo(TaskState.DONE);
+        assertThat(lateWrites("mariadb://before", folder + "/dump.sql", 9)).isEqualTo(TaskState.WARNING);
+    }
+
     private static TaskState lateWrites(String source, long bytes) {
-        var changes = new ChangeList(List.of(new PathChange("added", "/a", false, bytes)), false, List.of());
+        return lateWrites(source, "/a", bytes);
+    }
+
+    private static TaskState lateWrites(String source, String path, long bytes) {
+        var changes = new ChangeList(List.of(new PathChange("added", path, false, bytes)), false, List.of());
         return LateWrites.of(source, new UUID(1, 1), new UUID(1, 2), changes).state();
     }
 }
