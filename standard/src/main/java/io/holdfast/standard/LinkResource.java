@@ -111,7 +111,7 @@ public record LinkResource(Optional<Long> rate, Optional<OfficeHours> office) {
                         info.parse("zone", info.optional("zone").orElse("UTC"), TimeZoneParser::parse))));
     }
 
-    private static long parseRate(String text) {
+    static long parseRate(String text) {
         long rate = ByteSize.parseRate(text);
         if (rate < MIN_RATE) {
             throw new FormatException("rate", text, "at least 100kB per second, with its unit, as in 20MB or 100Mbit");

@@ -129,7 +129,9 @@ public record Resource(
         /** The guests that a client's source pattern has found. */
         FOUND_GUESTS,
         /** A backup from a lost site whose changes production lacks. */
-        LATE_BACKUP;
+        LATE_BACKUP,
+        /** A further replica of the backups, outside both sites. */
+        VAULT;
 
         /** Whether the cluster keeps it about one client. Its name begins with that client's id. */
         public boolean isClientRecord() {

@@ -200,6 +200,7 @@ class FormatsTest {
                 case GROUP -> GroupResource.of(resource).toResource(ID);
                 case CONTACT -> ContactResource.of(resource).toResource(ID);
                 case LINK -> LinkResource.of(resource).toResource(ID);
+                case VAULT -> VaultResource.of(resource).toResource(ID);
                 case DEVICE -> DeviceResource.of(resource).toResource(ID);
                 case SCHEDULE -> ScheduleResource.of(resource).toResource(ID);
                 case POLICY -> PolicyResource.of(resource).toResource(ID);

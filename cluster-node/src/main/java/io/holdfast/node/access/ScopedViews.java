@@ -73,8 +73,8 @@ final class ScopedViews {
                                         v,
                                         EscrowedClientSecrets.secretFields(resource)
                                                 .keySet()));
-            case ALERT ->
-                whole.filter(_ -> scope.isClusterWide())
+            case VAULT -> whole.filter(_ -> scope.isClusterWide());
+            case ALERT -> whole.filter(_ -> scope.isClusterWide())
                         .map(v -> blank(v, v.optional().keySet()));
             // The slots allow offline guessing of the passphrase.
             case DOMAIN_KEY -> whole.map(v -> rights.may(Permission.MOVE) ? v : withoutSlots(v));

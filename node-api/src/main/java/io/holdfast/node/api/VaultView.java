@@ -1,0 +1,62 @@
+package io.holdfast.node.api;
+
+import java.util.List;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A vault, as the active site's leader knows it.
+ *
+ * @param keep its retention
+ * @param groups whose clients it takes; empty for all
+ * @param locks whether object lock protects it; absent until a bucket has answered
+ * @param waiting how many backups have yet to be copied
+ * @param waitingSince the time of the oldest of those
+ * @param sentBytes what this leader has sent to it
+ * @param problem why it is not fed, or what is wrong with its content
+ * @param disks what this leader has seen at its location, the last written first. Only a removable vault has several
+ */
+public record VaultView(
+        String name,
+        String location,
+        String keep,
+        List<String> groups,
+        boolean removable,
+        State state,
+        @Nullable Boolean locks,
+        int waiting,
+        @Nullable Moment waitingSince,
+        long sentBytes,
+        @Nullable String problem,
+        List<Disk> disks) {
+    public VaultView {
+        groups = List.copyOf(groups);
+        disks = List.copyOf(disks);
+    }
+
+    /** What a vault's feeder is doing. */
+    public enum State {
+        /** The leader has not looked at it yet. */
+        UNKNOWN,
+        /** It is being written or checked. */
+        BUSY,
+        /** It has every backup that it should. A removable disk can be pulled. */
+        CURRENT,
+        /** No disk of a removable vault is mounted. */
+        AWAY,
+        /** See its problem. */
+        FAILING
+    }
+
+    /**
+     * A bucket, a folder or one removable disk.
+     *
+     * @param id the identity in its file VAULT
+     * @param present whether it is at the location now
+     * @param backups how many it keeps
+     * @param bytes the size of its packs
+     * @param written when a backup was last added
+     * @param checked when its backups were last found complete, and its samples intact
+     */
+    public record Disk(UUID id, boolean present, int backups, long bytes, @Nullable Moment written, @Nullable Moment checked) {}
+}
