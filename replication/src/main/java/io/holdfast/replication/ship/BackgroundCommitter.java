@@ -8,18 +8,22 @@ import io.holdfast.transport.wire.RemoteException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SequencedMap;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,6 +48,7 @@ final class BackgroundCommitter {
 
     private final Duration foregroundTimeout;
     private final int shareDivisor;
+    private final int maxTogether;
     private final LongSupplier nanoClock;
 
     /** By client, the {@code nanoClock} time at which its past commit waits are paid off. */
@@ -59,19 +64,20 @@ final class BackgroundCommitter {
 
     /** @param retryInterval how often a piece is retried; the shipper waits a fifth of that for a commit */
     static BackgroundCommitter forPool(Duration retryInterval, LongSupplier nanoClock) {
-        return new BackgroundCommitter(retryInterval.dividedBy(5), 4, nanoClock);
+        return new BackgroundCommitter(retryInterval.dividedBy(5), 4, MAX_BACKGROUND_COMMITS, nanoClock);
     }
 
     /** Creates a committer for a store outside a pool. Such a store caches what it has verified, so few commits are slow. */
     static BackgroundCommitter forSingleStore() {
-        return new BackgroundCommitter(Duration.ofSeconds(5), 0, System::nanoTime);
+        return new BackgroundCommitter(Duration.ofSeconds(5), 0, 64, System::nanoTime);
     }
 
     /**
      * @param foregroundTimeout how long the shipper waits for a commit
      * @param shareDivisor one client gets at most 1/{@code shareDivisor} of the shipper's time; 0 for no limit
      */
-    private BackgroundCommitter(Duration foregroundTimeout, int shareDivisor, LongSupplier nanoClock) {
+    private BackgroundCommitter(Duration foregroundTimeout, int shareDivisor, int maxTogether, LongSupplier nanoClock) {
+        this.maxTogether = maxTogether;
         this.shareDivisor = shareDivisor;
         this.nanoClock = nanoClock;
         this.foregroundTimeout = foregroundTimeout;
@@ -86,16 +92,61 @@ final class BackgroundCommitter {
             throws IOException {
         commitsByClient.values().removeIf(this::collectResult);
         List<ChunkId> answered = missingByPiece.remove(piece.id());
-        UUID client = piece.record().client();
-        long began = nanoClock.getAsLong();
-        paidOffAtNanos.values().removeIf(at -> at - began <= 0);
-        long even = paidOffAtNanos.getOrDefault(client, began);
-        if (answered != null
-                || even - began > shareDivisor * foregroundTimeout.toNanos()
-                || commitsByClient.containsKey(client)
-                || commitsByClient.size() >= MAX_BACKGROUND_COMMITS) {
+        if (answered != null || !mayBegin(piece)) {
             return Optional.ofNullable(answered);
         }
+        long began = nanoClock.getAsLong();
+        return await(piece, session, begin(call), began);
+    }
+
+    /**
+     * Commits pieces of different clients side by side, and each client's in order, until one of that client's does not succeed.
+     *
+     * @return those that the peer has now
+     */
+    Set<ChunkId> commitTogether(
+            List<PieceHeader> pieces, StorageSession session, Function<PieceHeader, Callable<List<ChunkId>>> calls)
+            throws IOException {
+        commitsByClient.values().removeIf(this::collectResult);
+        Set<ChunkId> committed = new HashSet<>();
+        List<PieceHeader> left = new ArrayList<>(pieces);
+        while (!left.isEmpty()) {
+            Set<UUID> clients = new HashSet<>();
+            Map<PieceHeader, Optional<CompletableFuture<List<ChunkId>>>> wave = new LinkedHashMap<>();
+            for (PieceHeader piece : left) {
+                if (wave.size() < maxTogether && clients.add(piece.record().client())) {
+                    wave.put(
+                            piece,
+                            Optional.of(piece).filter(this::mayBegin).map(calls).map(BackgroundCommitter::begin));
+                }
+            }
+            for (var commit : wave.entrySet()) {
+                PieceHeader piece = commit.getKey();
+                left.remove(piece);
+                if (commit.getValue().isPresent()
+                        && await(piece, session, commit.getValue().get(), nanoClock.getAsLong())
+                                .filter(List::isEmpty)
+                                .isPresent()) {
+                    committed.add(piece.id());
+                } else {
+                    left.removeIf(later ->
+                            later.record().client().equals(piece.record().client()));
+                }
+            }
+        }
+        return committed;
+    }
+
+    private boolean mayBegin(PieceHeader piece) {
+        UUID client = piece.record().client();
+        long now = nanoClock.getAsLong();
+        paidOffAtNanos.values().removeIf(at -> at - now <= 0);
+        return paidOffAtNanos.getOrDefault(client, now) - now <= shareDivisor * foregroundTimeout.toNanos()
+                && !commitsByClient.containsKey(client)
+                && commitsByClient.size() < MAX_BACKGROUND_COMMITS;
+    }
+
+    private static CompletableFuture<List<ChunkId>> begin(Callable<List<ChunkId>> call) {
         CompletableFuture<List<ChunkId>> missing = new CompletableFuture<>();
         Runnable run = () -> {
             try {
@@ -105,6 +156,15 @@ final class BackgroundCommitter {
             }
         };
         Thread.ofVirtual().name("ship-commit").start(Context.current().wrap(run));
+        return missing;
+    }
+
+    /** @param began by {@link #nanoClock}: from when the client is charged */
+    private Optional<List<ChunkId>> await(
+            PieceHeader piece, StorageSession session, CompletableFuture<List<ChunkId>> missing, long began)
+            throws IOException {
+        UUID client = piece.record().client();
+        long even = paidOffAtNanos.getOrDefault(client, began);
         try {
             return Optional.of(missing.get(foregroundTimeout.toNanos(), TimeUnit.NANOSECONDS));
         } catch (TimeoutException e) {

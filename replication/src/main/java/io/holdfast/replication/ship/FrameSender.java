@@ -16,7 +16,9 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
@@ -39,6 +41,9 @@ final class FrameSender implements PriorityShipper.PeerLink {
 
     private static final int OFFER_BATCH_SIZE = 4_096;
 
+    /** The most that a piece waits for, so that it can be committed together with later ones. */
+    private static final int MAX_BYTES_AHEAD = 4 << 20;
+
     /** The connection that a sender works for. */
     interface Connection {
         StorageSession session();
@@ -50,6 +55,9 @@ final class FrameSender implements PriorityShipper.PeerLink {
 
         /** As {@link PriorityShipper.PeerLink#commit}. */
         Optional<List<ChunkId>> commit(byte[] pieceFrame) throws IOException;
+
+        /** As {@link BackgroundCommitter#commitTogether}. */
+        Set<ChunkId> commitTogether(List<PieceHeader> pieces) throws IOException;
 
         /** Whether a piece must not be committed at the peer. */
         boolean shouldSkip(ChunkId piece);
@@ -138,20 +146,28 @@ final class FrameSender implements PriorityShipper.PeerLink {
         if (!missing.isEmpty() && yieldToPriorityShipper()) {
             return true;
         }
+        BitSet shipped = new BitSet();
+        int triedUpTo = 0;
         for (int i = 0; i < batch.size() && connection.isRunning(); i++) {
             ChunkStore.TailEntry frame = batch.get(i);
+            if (frame.kind() == FrameKind.PIECE && missing.get(i) && i >= triedUpTo) {
+                triedUpTo = shipTogether(batch, i, missing, shipped);
+            }
             if (!missing.get(i) && priorityShipper.hasSent(frame.id())) {
                 catchUpMeter.recordSentAhead(frame.after(), frame.frameBytes());
             }
-            if (frame.kind() == FrameKind.PIECE) {
-
+            if (shipped.get(i)) {
+                catchUpMeter.recordSent(frame.after(), frame.frameBytes());
+            } else if (frame.kind() == FrameKind.PIECE) {
                 shipPiece(frame, missing.get(i));
             } else if (missing.get(i)) {
                 if (!tryReserveSpace(PeerSpaceBudgets.LOG_ORDER, frame.frameBytes())) {
                     awaitDurable();
                     return false;
                 }
-                send(frame);
+                if (send(frame)) {
+                    catchUpMeter.recordSent(frame.after(), frame.frameBytes());
+                }
             } else {
                 tracker.recordPresentAtPeer(frame.id());
                 catchUpMeter.recordAlreadyPresent(frame.after(), frame.frameBytes());
@@ -167,6 +183,54 @@ final class FrameSender implements PriorityShipper.PeerLink {
         }
         connection.putStream().flush();
         return true;
+    }
+
+    /**
+     * Sends the frames up to the last piece that is near, and commits those pieces side by side. A round trip for each would carry the
+     * checkpoints of only a few dozen continuous sources. What does not succeed here is left to the log's order.
+     *
+     * @param first the index of a piece that the peer lacks
+     * @param shipped receives the indexes of what was sent or committed
+     * @return the index after those that were tried
+     */
+    private int shipTogether(List<ChunkStore.TailEntry> batch, int first, BitSet missing, BitSet shipped)
+            throws IOException {
+        int last = first;
+        long bytes = 0;
+        for (int i = first; i >= 0 && bytes <= MAX_BYTES_AHEAD; i = missing.nextSetBit(i + 1)) {
+            bytes += batch.get(i).frameBytes();
+            last = batch.get(i).kind() == FrameKind.PIECE ? i : last;
+        }
+        Map<Integer, PieceHeader> pieces = new LinkedHashMap<>();
+        for (int i = first;
+                last > first && i >= 0 && i <= last && connection.isRunning();
+                i = missing.nextSetBit(i + 1)) {
+            ChunkStore.TailEntry frame = batch.get(i);
+            if (frame.kind() != FrameKind.PIECE) {
+                if (!tryReserveSpace(PeerSpaceBudgets.LOG_ORDER, frame.frameBytes()) || !send(frame)) {
+                    break;
+                }
+                shipped.set(i);
+            } else if (!connection.shouldSkip(frame.id())) {
+                try {
+                    pieces.put(i, PieceHeader.parse(localStore.read(frame.id())));
+                } catch (StoreException.Corrupt | StoreException.Missing _) {
+                    break;
+                }
+            }
+        }
+        if (!pieces.isEmpty()) {
+            awaitDurable();
+            Set<ChunkId> committed = connection.commitTogether(List.copyOf(pieces.values()));
+            for (int i : pieces.keySet()) {
+                if (committed.contains(batch.get(i).id())) {
+                    tracker.recordSent(batch.get(i).frameBytes());
+                    tracker.recordCommitted(batch.get(i).id());
+                    shipped.set(i);
+                }
+            }
+        }
+        return last + 1;
     }
 
     /**
@@ -275,8 +339,8 @@ final class FrameSender implements PriorityShipper.PeerLink {
         }
     }
 
-    /** Sends a DATA or NODE frame; a damaged one is noted instead. */
-    private void send(ChunkStore.TailEntry frame) throws IOException {
+    /** Sends a DATA or NODE frame. Returns false for a swept one, and for a damaged one, which it notes. */
+    private boolean send(ChunkStore.TailEntry frame) throws IOException {
         byte[] bytes;
         try {
             bytes = localStore.read(frame.id());
@@ -288,11 +352,11 @@ final class FrameSender implements PriorityShipper.PeerLink {
                 log.warn("Not shipped to {}: {}", peerName, damage);
                 tracker.recordDamaged(nextPosition, new ShipStatus.Damage(frame.id(), frame.after(), damage));
             }
-            return;
+            return false;
         }
         put(bytes);
         tracker.recordPresentAtPeer(frame.id());
-        catchUpMeter.recordSent(frame.after(), frame.frameBytes());
+        return true;
     }
 
     /** The client has exhausted its space budget at the peer. */

@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.concurrent.Callable;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.LongSupplier;
@@ -546,13 +547,19 @@ public final class FrameShipper implements AutoCloseable {
 
         @Override
         public Optional<List<ChunkId>> commit(byte[] frame) throws IOException {
-            return committer.commit(
-                    PieceHeader.parse(frame),
-                    session,
-                    () -> (client instanceof PoolClient pool
-                                    ? pool.commitWithoutFailover(session, frame)
-                                    : client.commitPiece(session, frame))
-                            .missing());
+            return committer.commit(PieceHeader.parse(frame), session, commitCall(frame));
+        }
+
+        @Override
+        public Set<ChunkId> commitTogether(List<PieceHeader> pieces) throws IOException {
+            return committer.commitTogether(pieces, session, piece -> commitCall(piece.frame()));
+        }
+
+        private Callable<List<ChunkId>> commitCall(byte[] frame) {
+            return () -> (client instanceof PoolClient pool
+                            ? pool.commitWithoutFailover(session, frame)
+                            : client.commitPiece(session, frame))
+                    .missing();
         }
 
         @Override

@@ -45,6 +45,7 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -265,6 +266,33 @@ class FrameShipperTest {
             disk.countDown();
         }
         await("the piece", () -> peer.holds(header));
+    }
+
+    /** Otherwise the link carries one checkpoint for each round trip. */
+    @Test
+    void thePiecesOfDifferentClientsAreCommittedSideBySide() throws Exception {
+        options = options(Duration.ofMinutes(5));
+        CountDownLatch allBegun = new CountDownLatch(3);
+        AtomicInteger together = new AtomicInteger();
+        answersInItsPlace(watched(call -> {
+            if (call.equals("commitPiece")) {
+                allBegun.countDown();
+                together.addAndGet(allBegun.await(3, TimeUnit.SECONDS) ? 1 : 0);
+            }
+        }));
+        List<ChunkId> headers = new ArrayList<>();
+        for (int n = 0; n < 5; n++) {
+            headers.add(commit(local, TestFrames.piece(new UUID(7, n % 3), n, List.of(TestFrames.data(n, 100)))));
+        }
+        FrameShipper shipper = shipper(local).start();
+
+        await("all pieces", () -> committed(shipper) == 5);
+        awaitCaughtUp(shipper);
+        assertThat(together).hasValue(5);
+        assertThat(peer.pieces().stream().map(ChunkStore.TailEntry::id))
+                .containsSubsequence(headers.get(0), headers.get(3))
+                .containsSubsequence(headers.get(1), headers.get(4));
+        assertThat(shipper.status().bytesMoved()).isEqualTo(local.usage().frameBytes());
     }
 
     /** Whoever fills the memory beside the heap for a moment must not end replication for good. */

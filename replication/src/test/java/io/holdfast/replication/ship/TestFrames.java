@@ -96,7 +96,7 @@ public final class TestFrames {
         return piece(new UUID(66, 6), seed, chunks, false, Map.of(PolicyResource.LOCK, "P30D"));
     }
 
-    private static Piece piece(UUID client, long seed, List<byte[]> frames) {
+    static Piece piece(UUID client, long seed, List<byte[]> frames) {
         return piece(client, seed, frames, false, Map.of());
     }
 

@@ -23,6 +23,7 @@ import io.holdfast.node.plans.RunStore;
 import io.holdfast.node.state.BackupMarks;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.PoolQueries;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
@@ -80,7 +81,7 @@ public final class ContinuousJobs {
     /** How long after a return a new leader still searches the returned store. */
     private static final Duration MAX_RETURN_AGE = Duration.ofDays(7);
 
-    /** Each job asks both sites in each round, and the other one is far. */
+    /** Each job asks a storage in each round. */
     private static final int MAX_TRACKED_AT_ONCE = 16;
 
     private static final List<Site> MACHINES = List.of(Site.LOCAL, Site.DR);
@@ -182,6 +183,7 @@ public final class ContinuousJobs {
                     return job.id();
                 }))
                 .collect(Collectors.toCollection(HashSet::new));
+        confirmReplicated(queries);
         for (Client client : queries.clients()) {
             for (String source : ContinuousPlanner.sourcesOf(state, client)) {
                 keepAwake.run();
@@ -252,22 +254,57 @@ public final class ContinuousJobs {
         }
         known.recordCheckpoint(
                 checkpoint, Instant.ofEpochSecond(Math.min(reported.getCoveredSecond(), 1L << 36)), clock.instant());
-        List<ChunkId> pending = known.pending();
-        Endpoint storage = job.output().endpoint();
-        Optional<Endpoint> other = queries.addressAt(
-                        storage, queries.activeSite().peer())
-                .filter(there -> !queries.currentAddress(storage).equals(Optional.of(there)));
+    }
+
+    private record Awaited(JobRecord job, Endpoint storage, CheckpointProgress progress, List<ChunkId> pending) {}
+
+    /** Asks the other site which checkpoints it has: a store once for all jobs, and a pool, which walks each manifest, for each job. */
+    private void confirmReplicated(StateQueries queries) {
+        ClusterState state = queries.state();
+        if (state.hasOneSite() || state.replicationStatus().mode() != ReplicationStatus.Mode.SYNC) {
+            return;
+        }
+        state.openJobs().stream()
+                .flatMap(job -> awaited(queries, job).stream())
+                .collect(Collectors.groupingBy(
+                        one -> PoolQueries.poolMap(state, one.storage()).isPresent()
+                                ? one.job().id()
+                                : one.storage()))
+                .values()
+                .stream()
+                .gather(Gatherers.mapConcurrent(MAX_TRACKED_AT_ONCE, jobs -> {
+                    attempt(jobs.getFirst().job().client(), () -> confirm(jobs));
+                    return jobs;
+                }))
+                .forEach(_ -> {});
+    }
+
+    private Optional<Awaited> awaited(StateQueries queries, JobRecord job) {
+        CheckpointProgress known = progressByJob.get(job.id());
         // The other site adopts a checkpoint only of a job that it knows.
-        if (!pending.isEmpty()
-                && other.isPresent()
-                && !queries.state().hasOneSite()
-                && queries.state().replicationStatus().mode() == ReplicationStatus.Mode.SYNC
-                && stateStore.ackProgress().isJobReplicated(job, stateStore::appliedIndex)) {
-            BitSet lacking = rpcClients.storage(other.get()).missingPieces(job.id(), pending);
-            int last = lacking.previousClearBit(pending.size() - 1);
-            if (last >= 0) {
-                known.markReplicated(pending.get(last));
+        if (known == null || !stateStore.ackProgress().isJobReplicated(job, stateStore::appliedIndex)) {
+            return Optional.empty();
+        }
+        Endpoint storage = job.output().endpoint();
+        return queries.addressAt(storage, queries.activeSite().peer())
+                .filter(there -> !queries.currentAddress(storage).equals(Optional.of(there)))
+                .map(there -> new Awaited(job, there, known, known.pending()))
+                .filter(one -> !one.pending().isEmpty());
+    }
+
+    private void confirm(List<Awaited> jobs) throws IOException {
+        BitSet lacking = rpcClients
+                .storage(jobs.getFirst().storage())
+                .missingPieces(
+                        jobs.getFirst().job().id(),
+                        jobs.stream().flatMap(one -> one.pending().stream()).toList());
+        int from = 0;
+        for (Awaited one : jobs) {
+            int last = lacking.previousClearBit(from + one.pending().size() - 1);
+            if (last >= from) {
+                one.progress().markReplicated(one.pending().get(last - from));
             }
+            from += one.pending().size();
         }
     }
 
@@ -509,6 +546,9 @@ public final class ContinuousJobs {
         Double stored = lagSeconds(
                 live.flatMap(CheckpointProgress::storedUntil).or(() -> here).or(() -> all.coveredUntil(false)));
         Optional<String> problem = queries.noBackupReason(client, queries.activeSite())
+                .or(() -> rules.openJob()
+                        .flatMap(job -> jobRunner.slotAwaitedBy(job.id()))
+                        .map(why -> "it waits for " + why.description()))
                 .or(() -> live.isEmpty() && !isUnobserved ? blockingReason(queries, client, rules) : Optional.empty())
                 .or(() -> Optional.of("no job has stored any for minutes")
                         .filter(_ -> !isUnobserved && stored != null && stored > MAX_LAG.toSeconds()));

@@ -259,6 +259,13 @@ public final class JobRunner implements AutoCloseable {
         return followersByJob.values().stream().flatMap(follower -> Stream.ofNullable(follower.waitReason));
     }
 
+    /** The slot that a job waits for, although its agent answers. */
+    public Optional<WaitReason> slotAwaitedBy(UUID job) {
+        return Optional.ofNullable(followersByJob.get(job))
+                .map(follower -> follower.waitReason)
+                .filter(why -> !why.equals(WaitReason.AGENT));
+    }
+
     /** Whether no job is being followed. */
     public boolean isIdle() {
         return followersByJob.isEmpty();
@@ -274,10 +281,10 @@ public final class JobRunner implements AutoCloseable {
 
     private void runGuarded(UUID id, JobFollower follower) {
         Optional<JobRecord> job = stateStore.state().job(id);
-        boolean backup = job.filter(JobRecord::isBackup).isPresent();
+        JobSlots.Kind kind = job.map(JobSlots.Kind::of).orElse(JobSlots.Kind.RESTORE);
         Consumer<WaitReason> onWait = reason -> markWaiting(id, follower, reason);
-        try (JobSlots.Claim clientSlot = slots.new Claim(backup, onWait, follower.preparationContext);
-                JobSlots.Claim slot = slots.new Claim(backup, onWait, follower.preparationContext)) {
+        try (JobSlots.Claim clientSlot = slots.new Claim(kind, onWait, follower.preparationContext);
+                JobSlots.Claim slot = slots.new Claim(kind, onWait, follower.preparationContext)) {
             if (job.isPresent()) {
                 new OtherMachineBackups(stateStore, rpcClients, this::follow)
                         .runBefore(job.get(), follower.timeouts::isStopRequested);

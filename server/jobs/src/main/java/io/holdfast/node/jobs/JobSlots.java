@@ -1,6 +1,7 @@
 package io.holdfast.node.jobs;
 
 import io.grpc.Context;
+import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.Endpoint;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -13,7 +14,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Limits the number of running jobs. Slots are granted in FIFO order; backups and restores have separate ones. Thread-safe. */
+/** Limits the number of running jobs. Slots are granted in FIFO order; each {@link Kind} has separate ones. Thread-safe. */
 public final class JobSlots {
     /** Applies to backups and restores separately. Bounds the slots held by an agent that never ends its jobs. */
     public static final int MAX_JOBS_PER_CLIENT = 4;
@@ -22,7 +23,18 @@ public final class JobSlots {
     public static final int MAX_BACKUPS_PER_LEADER =
             Math.clamp(Runtime.getRuntime().maxMemory() / 500_000, 64, 100_000);
 
-    private record Key<T>(T owner, boolean backup) {}
+    /** Each kind has its own slots. A continuous job holds one for an hour and sends little, so it must not take a backup's. */
+    enum Kind {
+        BACKUP,
+        CONTINUOUS,
+        RESTORE;
+
+        static Kind of(JobRecord job) {
+            return job.isContinuous() ? CONTINUOUS : job.isBackup() ? BACKUP : RESTORE;
+        }
+    }
+
+    private record Key<T>(T owner, Kind kind) {}
 
     /** A fair semaphore whose number of permits can change. */
     private static final class Places extends Semaphore {
@@ -60,12 +72,16 @@ public final class JobSlots {
 
     private int capacityOf(Key<Endpoint> storage) {
         StorageCapacity capacity = capacities.apply(storage.owner);
-        return storage.backup ? capacity.backups() : capacity.restores();
+        return switch (storage.kind) {
+            case BACKUP -> capacity.backups();
+            case CONTINUOUS -> capacity.continuousJobs();
+            case RESTORE -> capacity.restores();
+        };
     }
 
     /** The slots held by one job. Confined to one thread. */
     final class Claim implements AutoCloseable {
-        private final boolean backup;
+        private final Kind kind;
         private final Consumer<WaitReason> onWait;
         private final Deque<Places> held = new ArrayDeque<>();
         private final Context stopContext;
@@ -75,8 +91,8 @@ public final class JobSlots {
          * @param onWait receives the reason before this claim blocks
          * @param stopContext cancelling it ends the wait, since a job needs no slot in order to end
          */
-        Claim(boolean backup, Consumer<WaitReason> onWait, Context stopContext) {
-            this.backup = backup;
+        Claim(Kind kind, Consumer<WaitReason> onWait, Context stopContext) {
+            this.kind = kind;
             this.onWait = onWait;
             this.stopContext = stopContext;
             stopContext.addListener(_ -> wake(), Runnable::run);
@@ -90,16 +106,22 @@ public final class JobSlots {
 
         void acquireClientSlot(UUID client) throws InterruptedException {
             acquire(
-                    slotsByClient.computeIfAbsent(new Key<>(client, backup), _ -> new Places(MAX_JOBS_PER_CLIENT)),
+                    slotsByClient.computeIfAbsent(new Key<>(client, kind), _ -> new Places(MAX_JOBS_PER_CLIENT)),
                     WaitReason.CLIENT);
         }
 
         void acquireStorageSlots(Endpoint storage) throws InterruptedException {
-            Key<Endpoint> key = new Key<>(storage, backup);
+            Key<Endpoint> key = new Key<>(storage, kind);
             Places slots = slotsByStorage.computeIfAbsent(key, _ -> new Places(0));
             slots.resize(capacityOf(key));
-            acquire(slots, backup ? WaitReason.storageStream(storage) : WaitReason.restoreSlot(storage));
-            if (backup) {
+            acquire(
+                    slots,
+                    switch (kind) {
+                        case BACKUP -> WaitReason.storageStream(storage);
+                        case CONTINUOUS -> WaitReason.continuousSlot(storage);
+                        case RESTORE -> WaitReason.restoreSlot(storage);
+                    });
+            if (kind == Kind.BACKUP) {
                 acquire(leaderSlots, WaitReason.LEADER);
             }
         }

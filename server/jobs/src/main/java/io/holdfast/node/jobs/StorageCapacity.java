@@ -19,6 +19,10 @@ public record StorageCapacity(int backups, int restores) {
                         status.streams(), Math.max(UNKNOWN.restores, status.streams() / status.members() / 8));
     }
 
+    int continuousJobs() {
+        return 2 * backups;
+    }
+
     /** The remaining slots are reserved for manual backups. */
     public int maxScheduledBackups() {
         return backups - Math.min(JobSlots.MAX_JOBS_PER_CLIENT, backups / 4);

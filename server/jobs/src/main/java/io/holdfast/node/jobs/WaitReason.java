@@ -25,6 +25,12 @@ public record WaitReason(String kind, String description) {
         return new WaitReason("stream", "a free stream at storage " + storage);
     }
 
+    static WaitReason continuousSlot(Endpoint storage) {
+        return new WaitReason(
+                "stream",
+                "room for more continuous sources at storage %s; give it more heap or streams".formatted(storage));
+    }
+
     static WaitReason restoreSlot(Endpoint storage) {
         return new WaitReason("restore", "other restores from storage " + storage);
     }

@@ -42,8 +42,11 @@ public final class MixedVersionGuard {
             // A leader of 0.4 would restore an undo copy as the client's newest backup.
             requireRelease(V0_5, "the undo copy");
         }
-        if (command instanceof StateCommand.PutResource put && (put.resource().type() == Resource.Type.HOOK || put.resource().type() == Resource.Type.VAULT)) {
-            requireRelease(V0_5, put.resource().type().word() + " " + put.resource().name());
+        if (command instanceof StateCommand.PutResource put
+                && (put.resource().type() == Resource.Type.HOOK
+                        || put.resource().type() == Resource.Type.VAULT)) {
+            requireRelease(
+                    V0_5, put.resource().type().word() + " " + put.resource().name());
         }
         if (command instanceof StateCommand.PutResource put
                 && put.resource().type() == Resource.Type.CLIENT

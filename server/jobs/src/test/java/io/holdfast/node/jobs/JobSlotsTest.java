@@ -37,9 +37,13 @@ class JobSlotsTest {
     }
 
     private Job start(boolean backup, UUID client, Endpoint storage) {
+        return start(backup ? JobSlots.Kind.BACKUP : JobSlots.Kind.RESTORE, client, storage);
+    }
+
+    private Job start(JobSlots.Kind kind, UUID client, Endpoint storage) {
         BlockingQueue<String> said = new LinkedBlockingQueue<>();
         threads.add(Thread.startVirtualThread(() -> {
-            try (JobSlots.Claim claim = slots.new Claim(backup, why -> said.add(why.kind()), Context.ROOT)) {
+            try (JobSlots.Claim claim = slots.new Claim(kind, why -> said.add(why.kind()), Context.ROOT)) {
                 claim.acquireClientSlot(client);
                 claim.acquireStorageSlots(storage);
                 said.add(RUNS);
@@ -72,6 +76,17 @@ class JobSlotsTest {
         assertThat(start(false, UUID.randomUUID(), ONE).next()).isEqualTo("restore");
         first.end();
         assertThat(third.next()).isEqualTo(RUNS);
+    }
+
+    @Test
+    void continuousJobsTakeNoStreamOfABackup() throws Exception {
+        for (int i = 0; i < 2 * capacity.backups(); i++) {
+            assertThat(start(JobSlots.Kind.CONTINUOUS, UUID.randomUUID(), ONE).next())
+                    .isEqualTo(RUNS);
+        }
+        assertThat(start(JobSlots.Kind.CONTINUOUS, UUID.randomUUID(), ONE).next())
+                .isEqualTo("stream");
+        assertThat(List.of(backup(ONE).next(), backup(ONE).next())).containsOnly(RUNS);
     }
 
     @Test
