@@ -37,7 +37,8 @@ public final class ResourceFields {
                             .toList()),
             Map.entry(Resource.Type.ALERT, AlertResource.FIELDS),
             Map.entry(Resource.Type.CONTACT, List.of("phone", "site")),
-            Map.entry(Resource.Type.LINK, LinkResource.FIELDS), Map.entry(Resource.Type.VAULT, VaultResource.FIELDS),
+            Map.entry(Resource.Type.LINK, LinkResource.FIELDS),
+            Map.entry(Resource.Type.VAULT, VaultResource.FIELDS),
             Map.entry(Resource.Type.PLAN, PlanResource.FIELDS),
             Map.entry(
                     Resource.Type.GROUP,
@@ -95,7 +96,8 @@ public final class ResourceFields {
             case CLIENT -> ClientResource.of(resource).toResource(id);
             case ALERT -> AlertResource.normalize(resource);
             case CONTACT -> ContactResource.of(resource).toResource(id);
-            case LINK -> LinkResource.of(resource).toResource(id); case VAULT -> VaultResource.of(resource).toResource(id);
+            case LINK -> LinkResource.of(resource).toResource(id);
+            case VAULT -> VaultResource.of(resource).toResource(id);
             case GROUP -> GroupResource.of(resource).toResource(id);
             case DEVICE -> DeviceResource.of(resource).toResource(id);
             case SCHEDULE -> ScheduleResource.of(resource).toResource(id);

@@ -17,7 +17,13 @@ import java.util.UUID;
  * @param access how a bucket is reached
  */
 public record VaultResource(
-        String name, String location, Retention keep, List<String> groups, boolean removable, Optional<Long> rate, Access access) {
+        String name,
+        String location,
+        Retention keep,
+        List<String> groups,
+        boolean removable,
+        Optional<Long> rate,
+        Access access) {
     static final List<String> FIELDS =
             List.of("location", "keep", "groups", "removable", "rate", "endpoint", "region", "ca", "sealedKey");
 
@@ -36,7 +42,8 @@ public record VaultResource(
     public VaultResource {
         groups = List.copyOf(groups);
         if (!name.matches("[A-Za-z0-9][A-Za-z0-9_.-]{0,62}") || name.matches("(?i)local|dr")) {
-            throw new FormatException("vault name", name, "up to 63 letters, digits, '_', '.' and '-', and not a site's name");
+            throw new FormatException(
+                    "vault name", name, "up to 63 letters, digits, '_', '.' and '-', and not a site's name");
         }
         boolean isBucket = BucketLocation.isLocation(location);
         location = isBucket ? BucketLocation.parse(location).toString() : canonicalFolder(location);
@@ -44,7 +51,8 @@ public record VaultResource(
             throw new FormatException("vault location", location, "a folder, since the vault is removable");
         }
         if (!isBucket && !access.equals(Access.NONE)) {
-            throw new FormatException("vault location", location, "a bucket, since there is an endpoint, a region, a CA or a key");
+            throw new FormatException(
+                    "vault location", location, "a bucket, since there is an endpoint, a region, a CA or a key");
         }
     }
 
@@ -52,7 +60,9 @@ public record VaultResource(
         String plain = path.replaceAll("/+", "/").replaceFirst("/$", "");
         if (!plain.matches("(/(?!\\.\\.?(/|$))[^/\\p{Cntrl}]+)++")) {
             throw new FormatException(
-                    "vault location", path, "s3://BUCKET/PREFIX, azure://ACCOUNT/CONTAINER/PREFIX, or the absolute path of a folder");
+                    "vault location",
+                    path,
+                    "s3://BUCKET/PREFIX, azure://ACCOUNT/CONTAINER/PREFIX, or the absolute path of a folder");
         }
         return plain;
     }

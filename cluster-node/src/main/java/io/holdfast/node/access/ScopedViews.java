@@ -74,7 +74,8 @@ final class ScopedViews {
                                         EscrowedClientSecrets.secretFields(resource)
                                                 .keySet()));
             case VAULT -> whole.filter(_ -> scope.isClusterWide());
-            case ALERT -> whole.filter(_ -> scope.isClusterWide())
+            case ALERT ->
+                whole.filter(_ -> scope.isClusterWide())
                         .map(v -> blank(v, v.optional().keySet()));
             // The slots allow offline guessing of the passphrase.
             case DOMAIN_KEY -> whole.map(v -> rights.may(Permission.MOVE) ? v : withoutSlots(v));

@@ -43,6 +43,7 @@ import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.state.WriteAckWaiter;
 import io.holdfast.node.stores.PoolReconciler;
 import io.holdfast.node.stores.StoreGcClients;
+import io.holdfast.node.vaults.Vaults;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -72,6 +73,7 @@ final class ServiceWiring {
     final JobApiService jobApi;
     final FileSearchService fileSearch;
     final PlanService plans;
+    final Vaults vaults;
     final List<LeaderTask> leaderTasks;
 
     ServiceWiring(
@@ -99,6 +101,7 @@ final class ServiceWiring {
         parts.own(jobs.dialInListener);
         agentMonitor = parts.own(AgentLivenessMonitor.start(core.site, stateStore::state, core.timing));
         console = new WebConsoleLauncher(config);
+        vaults = parts.own(storage.newVaults(core, site.gc::mayExpire));
         parts.own(jobs.methodPush).start(core.backoff);
         alerts = new AlertService(config, core.tls.key(), stateStore, core.peerMonitor, wholeApi, core.timing);
         certificates = core.files.certificateManager(
@@ -250,6 +253,7 @@ final class ServiceWiring {
                 LeaderTask.of("indexing", LeaderTask.DEFAULT_IDLE_PERIOD, indexing),
                 LeaderTask.of("domain-moves", ofSeconds(1), () -> PendingDomainMoves.release(stateStore)),
                 LeaderTask.of("late-backups", ofSeconds(1), () -> LateBackupHolds.placeHolds(stateStore)),
+                LeaderTask.of("vaults", ofMillis(200), vaults::runOnce),
                 LeaderTask.of("garbage", ofSeconds(1), site.gc::runOnce),
                 new LeaderTask("pools", ofSeconds(1), ofSeconds(5), pools),
                 LeaderTask.of("successors", ofMillis(500), successors),

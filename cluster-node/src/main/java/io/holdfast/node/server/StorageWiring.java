@@ -3,25 +3,37 @@ package io.holdfast.node.server;
 import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.catalog.PiecePresenceCheck;
 import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.bucket.Bucket;
 import io.holdfast.chunk.folder.FolderChunkStore;
+import io.holdfast.common.InputFiles;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.modeswitch.SiteRole;
 import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.config.NodeYamlEditor;
 import io.holdfast.node.health.HealthChecks.Fact;
+import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.site.SiteStateMachineDriver;
 import io.holdfast.node.state.CatalogResponses;
 import io.holdfast.node.state.NodeKeyringFiles;
 import io.holdfast.node.state.RaftClusterStateStore;
 import io.holdfast.node.stores.DiskSpaceMonitor;
 import io.holdfast.node.stores.PoolMemberRunner;
+import io.holdfast.node.stores.StateBackupFile;
 import io.holdfast.node.stores.StoreRepairService;
 import io.holdfast.node.stores.StoreReplicationService;
+import io.holdfast.node.vaults.SiteStores;
+import io.holdfast.node.vaults.VaultAccess;
+import io.holdfast.node.vaults.VaultFallback;
+import io.holdfast.node.vaults.Vaults;
 import io.holdfast.replication.ship.ShipReport;
+import io.holdfast.replication.ship.ShipStatus;
 import io.holdfast.replication.site.HostHealthReport;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.storage.service.ClientBudgets;
 import io.holdfast.transport.tls.TlsMaterial;
 import java.io.IOException;
+import java.security.PrivateKey;
+import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
@@ -43,6 +55,9 @@ final class StorageWiring {
     final Optional<ClientBudgets> budgets;
     final Optional<CatalogDatabase> catalog;
     private final NodeConfig config;
+    private final PrivateKey clusterKey;
+    private final VaultAccess vaultAccess;
+    private final VaultFallback vaultFallback;
     private final Supplier<List<Fact>> stateBackupFacts;
     private final Optional<PoolMemberRunner> poolMember;
     private final Optional<StoreRepairService> repair;
@@ -77,6 +92,10 @@ final class StorageWiring {
                 config.collection().grace(),
                 clock,
                 this::damageReport));
+        clusterKey = ClusterFolderLayout.readClusterKey(config.identity());
+        vaultAccess =
+                new VaultAccess(core.cluster, clusterKey, config.data().resolve("vaults"), Bucket.Opener.INSTALLED);
+        vaultFallback = parts.own(new VaultFallback(shipping.otherSiteStore(), stateStore::state, vaultAccess, clock));
         if (folderStore.isEmpty()) {
             poolMember = Optional.empty();
             repair = Optional.empty();
@@ -90,7 +109,7 @@ final class StorageWiring {
                     stateStore::state,
                     identity,
                     core.guard::max,
-                    shipping.otherSiteStore(),
+                    vaultFallback,
                     piece -> CatalogResponses.piece(core.rpcClients, stateStore.queries(), piece),
                     () -> core.authority.role() == SiteRole.BOOT,
                     config.data().resolve("grid"),
@@ -125,7 +144,35 @@ final class StorageWiring {
     }
 
     private ShipReport damageReport() {
-        return repair.map(StoreRepairService::report).orElse(ShipReport.NONE);
+        return repair.map(StoreRepairService::report)
+                .map(report -> report.plus(new ShipReport(ShipStatus.CatchUp.NONE, List.of(), vaultFallback.notes())))
+                .orElse(ShipReport.NONE);
+    }
+
+    Vaults newVaults(CoreWiring core, BooleanSupplier mayExpire) throws IOException {
+        RaftClusterStateStore stateStore = core.stateStore;
+        String settings = NodeYamlEditor.portableSettings(InputFiles.readText(config.file()));
+        Vaults.RecordSource record = () -> new StateBackupFile(
+                        config.node(),
+                        core.clock.instant(),
+                        core.guard.max(),
+                        settings,
+                        core.raft.readTail(stateStore.lineage()))
+                .seal(clusterKey, new SecureRandom());
+        return new Vaults(
+                new Vaults.Node(
+                        stateStore,
+                        core.rpcClients,
+                        SiteStores.of(store, store.map(_ -> storageEndpoint()), stateStore, core.rpcClients),
+                        record,
+                        core.authority::serves,
+                        mayExpire,
+                        config.collection().grace(),
+                        config.data(),
+                        core.storeBinding.storeFolder(),
+                        config.mbr(),
+                        core.clock),
+                vaultAccess);
     }
 
     /** Returns the clients' upload status for the health report. Does not call the store, which may be blocked on its disk. */

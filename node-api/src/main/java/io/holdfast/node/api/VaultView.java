@@ -58,5 +58,11 @@ public record VaultView(
      * @param written when a backup was last added
      * @param checked when its backups were last found complete, and its samples intact
      */
-    public record Disk(UUID id, boolean present, int backups, long bytes, @Nullable Moment written, @Nullable Moment checked) {}
+    public record Disk(
+            UUID id,
+            boolean present,
+            int backups,
+            long bytes,
+            @Nullable Moment written,
+            @Nullable Moment checked) {}
 }

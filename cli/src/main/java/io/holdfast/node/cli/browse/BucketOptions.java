@@ -3,7 +3,6 @@ package io.holdfast.node.cli.browse;
 import io.holdfast.chunk.bucket.BucketSettings;
 import io.holdfast.standard.BucketLocation;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -32,15 +31,11 @@ final class BucketOptions {
 
     /** Returns the settings for read-only access to a bucket. */
     BucketSettings settings(String location) {
-        return new BucketSettings(
+        return BucketSettings.forAccess(
                 BucketLocation.parse(location),
-                Optional.ofNullable(endpoint).map(BucketSettings::parseEndpoint),
+                Optional.ofNullable(endpoint),
                 region,
                 Optional.ofNullable(credentials).map(Path::toAbsolutePath),
-                Optional.ofNullable(caFile).map(Path::toAbsolutePath),
-                Duration.ofMinutes(5),
-                0,
-                Duration.ofDays(90),
-                false);
+                Optional.ofNullable(caFile).map(Path::toAbsolutePath));
     }
 }

@@ -49,6 +49,25 @@ public record BucketSettings(
         requireInRange("time between two scrubs", scrub.toDays(), 1, 3_660, "days");
     }
 
+    /** The settings for reaching a bucket that is not a running store's. */
+    public static BucketSettings forAccess(
+            BucketLocation location,
+            Optional<String> endpoint,
+            String region,
+            Optional<Path> credentials,
+            Optional<Path> authorities) {
+        return new BucketSettings(
+                location,
+                endpoint.map(BucketSettings::parseEndpoint),
+                region,
+                credentials,
+                authorities,
+                Duration.ofMinutes(5),
+                0,
+                Duration.ofDays(90),
+                false);
+    }
+
     private static void requireInRange(String what, long value, long min, long max, String unit) {
         if (value < min || value > max) {
             throw new FormatException(what, "" + value, min + " to " + max + " " + unit);

@@ -145,6 +145,12 @@ public final class BucketRecovery {
                     + (!ignoredNewer.isEmpty() ? " " + ignoredObjectsMessage() : ""));
         }
         prepareFolder();
+        Optional<VaultMarker> vault =
+                new VaultBucket(bucket, settings.location().toString()).readMarker();
+        if (vault.isPresent()) {
+            DiskIo.REAL.replace(
+                    folder.resolve(VaultMarker.FILE_NAME), vault.get().bytes());
+        }
         Optional<Instant> record = fetchNewest(records);
         var _ = fetchNewest(keyFiles);
         // Listed last, since that can take longer than a running store keeps a copy of its state.
@@ -167,7 +173,7 @@ public final class BucketRecovery {
         DiskIo.REAL.syncFolder(folder);
         List<String> problems = new ArrayList<>();
         fetched.forEach(one -> problems.addAll(one.problems()));
-        problems.addAll(describeGaps(whole));
+        problems.addAll(vault.isPresent() ? List.of() : describeGaps(whole));
         if (!ignoredNewer.isEmpty() && !problems.isEmpty()) {
             problems.add(ignoredObjectsMessage());
         }

@@ -142,6 +142,11 @@ public final class FolderChunkStore implements CollectableStore {
             Path folder, Options options, DiskIo disk, Bucket.Opener bucketOpener, InstantSource clock)
             throws IOException {
         LegacyStoreDetector.requireNotLegacy(folder);
+        if (VaultMarker.isIn(folder)) {
+            throw new StoreException.ReadOnly(
+                    "Refused store %s: it is a vault, which no node may take over. See: holdfast recover --help"
+                            .formatted(folder));
+        }
         FolderPackBackend files = new FolderPackBackend(folder, disk);
         files.create();
         StoreLock storeLock = StoreLock.acquire(folder);

@@ -215,7 +215,10 @@ final class StoreStartupScan {
                         "the pack of %s is gone; its chunks count as missing".formatted(backend.indexName(sequence)));
             }
         });
-        int first = known.stream().mapToInt(Integer::intValue).min().orElse(1);
+        // A vault skips numbers, and deletes whole packs.
+        int first = VaultMarker.isIn(folder)
+                ? lastSequence()
+                : known.stream().mapToInt(Integer::intValue).min().orElse(1);
         for (int sequence = first; sequence < lastSequence(); sequence++) {
             if (!known.contains(sequence)) {
                 addFinding(

@@ -71,6 +71,7 @@ public final class GcCoordinator {
     private final Site site;
     private final String nodeId;
     private final ClockJumpDetector clockJumpDetector;
+    private volatile boolean wasClockTrusted;
     private final Duration interval;
     private final GcPreconditions preconditions;
     private final GcReporter reporter;
@@ -283,6 +284,11 @@ public final class GcCoordinator {
         return held;
     }
 
+    /** Whether the clocks were trusted in the last round, and the cluster state lacks no hold. */
+    public boolean mayExpire() {
+        return wasClockTrusted && clockJumpDetector.remainingPause().isZero() && !retention.isPaused();
+    }
+
     /** Clocks are trusted only while every store's is known to agree with ours, and ours has not jumped. */
     private boolean isClockTrusted(List<Response> responses) {
         OptionalLong skew = preconditions.clockSkewMillis(stateStore.state(), responses);
@@ -299,6 +305,7 @@ public final class GcCoordinator {
                 stateStore.state().resources(Resource.Type.REVOCATION).size(),
                 stateStore.state().forcedFailoverMicros());
         boolean trusted = isClockTrusted(responses);
+        wasClockTrusted = trusted;
         boolean isNews = trusted && !triggers.equals(lastRetentionTriggers);
         if (!force && !isNews && Math.abs(time - lastRetentionMicros) < Micros.of(interval)) {
             return;

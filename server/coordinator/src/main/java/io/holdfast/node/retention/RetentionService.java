@@ -97,6 +97,10 @@ public final class RetentionService {
         this.isShownProtected = isShownProtected;
     }
 
+    boolean isPaused() {
+        return Micros.now(clock) < PostRecoveryExpiryPause.endMicros(stateStore.state(), undeleteDelay);
+    }
+
     /** Whether the piece with this header has expired at a site. */
     public static boolean isExpired(ClusterState state, ChunkId header, Site site) {
         return state.expiries().stream().anyMatch(e -> e.header().equals(header) && e.isExpiredAt(site));
@@ -122,7 +126,7 @@ public final class RetentionService {
      * Returns the key of a backup's retention series: the client's backups of the same sources. Incomplete and imported backups
      * form separate series, so that they displace no regular backup.
      */
-    static String seriesKey(CatalogRecord record) {
+    public static String seriesKey(CatalogRecord record) {
         boolean whole = JobRecord.hasAllSources(record) && !record.optional().containsKey(JobRecord.LEFT_OUT_KEY);
         boolean imported = record.optional().containsKey(CatalogRecord.IMPORTED);
         return record.client()

@@ -1,0 +1,102 @@
+package io.holdfast.node.vaults;
+
+import io.holdfast.catalog.CatalogPiece;
+import io.holdfast.catalog.CatalogRow;
+import io.holdfast.chunk.folder.VaultBackup;
+import io.holdfast.node.retention.RetentionService;
+import io.holdfast.node.state.BackupMarks;
+import io.holdfast.node.state.CatalogResponses;
+import io.holdfast.node.state.NodeRpcClients;
+import io.holdfast.node.state.StateQueries;
+import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.Micros;
+import io.holdfast.standard.UndoCopy;
+import io.holdfast.standard.VaultResource;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.function.BiPredicate;
+import java.util.stream.Stream;
+
+/** The backups that the catalogs list for one vault. A client's are read again when its jobs change. For one thread. */
+final class ListedBackups {
+    private final NodeRpcClients rpcClients;
+    private final Map<UUID, Listed> byClient = new HashMap<>();
+
+    private record Listed(List<UUID> endedJobs, List<VaultBackup> backups) {}
+
+    ListedBackups(NodeRpcClients rpcClients) {
+        this.rpcClients = rpcClients;
+    }
+
+    /** Makes the next {@link #of} read all, since old backups expire without a change of the jobs. */
+    void forget() {
+        byClient.clear();
+    }
+
+    /** @throws ApiException if a catalog does not answer */
+    List<VaultBackup> of(StateQueries queries, VaultResource vault) {
+        ClusterState state = queries.state();
+        List<VaultBackup> all = new ArrayList<>();
+        BiPredicate<UUID, Long> isRevoked = state.revokedSince();
+        for (StateQueries.Client client : queries.clients()) {
+            if (vault.takes(client.view().group())) {
+                BackupMarks marks = BackupMarks.of(state, client.id());
+                backupsOf(queries, client.id()).stream()
+                        .filter(backup -> !isRevoked.test(client.id(), Micros.of(backup.time())))
+                        .filter(backup -> state.expiry(backup.id())
+                                .filter(expiry -> expiry.isExpiredAt(queries.activeSite()))
+                                .isEmpty())
+                        // Suspect and bad backups displace no clean one.
+                        .map(backup -> marks.isCleanAt(Micros.of(backup.time()))
+                                ? backup
+                                : backup.withSeries(backup.series() + " unclean"))
+                        .forEach(all::add);
+            }
+        }
+        return all;
+    }
+
+    private List<VaultBackup> backupsOf(StateQueries queries, UUID client) {
+        List<UUID> ended = queries.state().jobsOf(client).stream()
+                .filter(job -> job.row().isPresent())
+                .map(JobRecord::id)
+                .toList();
+        Listed known = byClient.get(client);
+        if (known == null || !known.endedJobs().equals(ended)) {
+            known = new Listed(ended, read(queries, client));
+            byClient.put(client, known);
+        }
+        return known.backups();
+    }
+
+    /** A row is written before its job ends, and a catalog that has just taken over may lack the newest. */
+    private List<VaultBackup> read(StateQueries queries, UUID client) {
+        ClusterState state = queries.state();
+        Set<UUID> lost = state.lostPieces();
+        Stream<CatalogRow> ofJobs = state.jobsOf(client).stream()
+                .filter(job -> !job.isExpired()
+                        && job.row().isPresent()
+                        && job.pieceHeader().isPresent())
+                .map(job -> new CatalogRow(
+                        job.row().orElseThrow(), job.pieceHeader().orElseThrow()));
+        return Stream.concat(
+                        CatalogResponses.pieces(rpcClients, queries, client).requireAll().stream()
+                                .map(CatalogPiece::row),
+                        ofJobs)
+                .filter(row -> !UndoCopy.is(row.record()))
+                .filter(row -> StateQueries.jobIdOf(row.record())
+                        .filter(id -> lost.contains(id)
+                                || state.job(id)
+                                        .filter(job -> job.row().isEmpty())
+                                        .isPresent())
+                        .isEmpty())
+                .map(row -> VaultBackup.of(row.header(), row.record(), RetentionService.seriesKey(row.record())))
+                .distinct()
+                .toList();
+    }
+}
