@@ -60,7 +60,9 @@ final class VaultMirror {
         files.deleteTempFiles();
         Files.createDirectories(folder.resolve(VaultNote.FOLDER));
         Files.write(folder.resolve(VaultMarker.FILE_NAME), marker.bytes());
-        StoreIdentityFile.write(DiskIo.REAL, folder, id);
+        if (StoreIdentityFile.read(folder).isEmpty()) {
+            StoreIdentityFile.write(DiskIo.REAL, folder, id);
+        }
         Set<VaultNote> known = VaultNote.list(folder);
         Set<Integer> promised = known.stream()
                 .filter(note -> note.kind() == VaultNote.Kind.KEEP && note.value() > now.getEpochSecond())
@@ -135,9 +137,12 @@ final class VaultMirror {
             }
             file.setLength(there.bytes());
             Files.setLastModifiedTime(packFile(pack), FileTime.from(there.written()));
-            file.getFD().sync();
+            if (hasPieces(entries)) {
+                file.getFD().sync();
+            }
         }
-        files.seal(pack, index);
+        // An index that a power loss has damaged is fetched again.
+        Files.write(Path.of(files.indexName(pack)), index);
     }
 
     void forget(int pack) throws IOException {
