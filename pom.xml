@@ -222,6 +222,7 @@
       <dependency><groupId>io.holdfast</groupId><artifactId>coordinator</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>jobs</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>methods</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
+      <dependency><groupId>io.holdfast</groupId><artifactId>object-store</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>replication</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>rest-api</artifactId><version>${project.version}</version><type>test-jar</type></dependency>
       <dependency><groupId>io.holdfast</groupId><artifactId>sign-in</artifactId><version>${project.version}</version><type>test-jar</type></dependency>

@@ -55,6 +55,7 @@
     <dependency><groupId>com.tngtech.archunit</groupId><artifactId>archunit</artifactId><scope>test</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>chunk-store</artifactId><type>test-jar</type><scope>test</scope></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId><type>test-jar</type><scope>test</scope></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>object-store</artifactId><type>test-jar</type><scope>test</scope></dependency>
   </dependencies>
 
   <build>

@@ -110,6 +110,9 @@ final class LifecycleRun implements AutoCloseable {
                 checks.keptBackups(live);
             }
         });
+        if (everything) {
+            checks.vault(remaining(model.clients()), last);
+        }
     }
 
     int step() {

@@ -23,12 +23,17 @@ import java.util.Set;
 final class LiveCluster implements AutoCloseable {
     static final String POLICY = "keep-35-days";
     static final String HOLD_REASON = "lawsuit";
+    static final String VAULT = "offsite";
     private static final Duration SITE_PATIENCE = Duration.ofMinutes(2);
 
     final Path folder;
     final Commands commands;
     final ClusterProcesses processes;
     final EmbeddedLauncher launch;
+    
+    /** On another file system, as a vault must be. Both nodes reach it. */
+    final Path vault = Files.createTempDirectory(Path.of("/dev/shm"), "holdfast-vault-");
+
     private final Path home;
 
     /** Files with the passphrases that were set, oldest first. */
@@ -79,6 +84,7 @@ final class LiveCluster implements AutoCloseable {
         // Only steps may start backups.
         int farMonth = LocalDate.now(ZoneOffset.UTC).plusMonths(6).getMonthValue();
         commands.must("schedule", "set", "nightly", "--cron", "0 0 1 " + farMonth + " *", "--yes");
+        commands.must("vault", "add", VAULT, vault);
         // If a failover loses the very first change, the operator needs a new folder.
         changePassphrase("key", "passwd");
         Files.copy(node(Site.LOCAL).resolve("mbr.json"), folder.resolve("first-mbr.json"));
@@ -305,6 +311,7 @@ final class LiveCluster implements AutoCloseable {
     private void deleteFolder() {
         try {
             Commands.delete(folder);
+            Commands.delete(vault);
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

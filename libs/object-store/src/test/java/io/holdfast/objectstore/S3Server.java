@@ -1,5 +1,6 @@
 package io.holdfast.objectstore;
 
+import software.amazon.awssdk.services.s3.model.ObjectVersion;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.chunk.bucket.Bucket;
@@ -45,12 +46,13 @@ public final class S3Server implements AutoCloseable {
         this.process =
                 command.redirectErrorStream(true).redirectOutput(log.toFile()).start();
         try {
-            Waits.await().pollInterval(Duration.ofMillis(100)).until(() -> {
-                if (!process.isAlive()) {
+            // Without Awaitility, which the benchmarks do not have.
+            for (int tries = 0; !(listens() && setup.done(this)); tries++) {
+                if (!process.isAlive() || tries == 1200) {
                     throw new IOException(Files.readString(log));
                 }
-                return listens() && setup.done(this);
-            });
+                Thread.sleep(100);
+            }
         } catch (Exception e) {
             close();
             throw e;
@@ -105,7 +107,7 @@ public final class S3Server implements AutoCloseable {
     }
 
     /** MinIO, which enforces object lock. */
-    static S3Server minio(Path folder) throws Exception {
+    public static S3Server minio(Path folder) throws Exception {
         int port = freePort();
         ProcessBuilder command = new ProcessBuilder(
                 program("minio"),
@@ -187,6 +189,42 @@ public final class S3Server implements AutoCloseable {
                 .region(Region.US_EAST_1)
                 .credentialsProvider(new AccessKeyFile(key))
                 .build();
+    }
+
+    public String endpoint() {
+        return "http://127.0.0.1:" + port;
+    }
+
+    public Path keyFile() {
+        return key;
+    }
+
+    /** Tries to lift every lock and to delete every version, and hides what stays behind delete markers. Returns how many stay. */
+    public int deleteAllThatItsKeyCan() {
+        try (S3Client s3 = client()) {
+            int left = 0;
+            for (ObjectVersion object : s3.listObjectVersions(r -> r.bucket("backups")).versions()) {
+                succeeds(() -> s3.putObjectRetention(r -> r.bucket("backups")
+                        .key(object.key())
+                        .versionId(object.versionId())
+                        .bypassGovernanceRetention(true)
+                        .retention(lock -> {})));
+                if (!succeeds(() -> s3.deleteObject(r -> r.bucket("backups").key(object.key()).versionId(object.versionId()).bypassGovernanceRetention(true)))) {
+                    s3.deleteObject(r -> r.bucket("backups").key(object.key()));
+                    left++;
+                }
+            }
+            return left;
+        }
+    }
+
+    private static boolean succeeds(Runnable request) {
+        try {
+            request.run();
+            return true;
+        } catch (SdkException _) {
+            return false;
+        }
     }
 
     /** Of a new prefix. */
