@@ -75,6 +75,11 @@ public final class Continuous {
         return isOf(piece) && hasStates(piece.dataPiece());
     }
 
+    /** Whether a backup is continuous, and has a database's log. */
+    public static boolean isLog(CatalogRecord piece) {
+        return isOf(piece) && !hasStates(piece);
+    }
+
     /** Whether a continuous job has made the backup. */
     public static boolean isOf(CatalogRecord piece) {
         return isType(piece.type());

@@ -246,6 +246,9 @@ final class PgWalShipper {
     private void inspect(PgWalRecord record) throws PgWalParser.InvalidWal {
         if (record.kind() == PgWalRecord.Kind.BACKUP_END) {
             pendingBackupEnds.add(parser.fingerprint());
+        } else if (record.kind() == PgWalRecord.Kind.TRANSACTION_END) {
+            // What is read after the server has stopped gets no moment of its own.
+            lastChange = coveredUntil.filter(lastChange::isBefore).orElse(lastChange);
         } else if (record.kind() == PgWalRecord.Kind.PARAMETER_CHANGE && record.setsMinimalLevel()) {
             throw new PgWalParser.InvalidWal("a time with wal_level = minimal, which cannot be replayed");
         }

@@ -8,6 +8,7 @@ import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.EpochRecord;
 import io.holdfast.replication.state.JobRecord;
+import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Micros;
@@ -83,9 +84,11 @@ public record LateBackup(
         long until = InPlaceRestores.endMicros(backup);
         // A continuous job also takes checkpoints of an idle source.
         long changed = Math.max(backup.timeMicros(), Micros.of(Continuous.lastChange(backup.fields())));
+        // Times are whole seconds, so a log that extends a checkpoint within its second must count as later.
+        long newest = Math.min(changed, until) + (extendsCheckpoint(state, job) ? 1 : 0);
         List<String> missed = machines.sourcesAtOtherSite(backup.sources(), machine, Long.MAX_VALUE).stream()
                 .filter(source -> !machines.isReplicated(source))
-                .filter(source -> knownMicros(machines, source) < Math.min(changed, until))
+                .filter(source -> knownMicros(machines, source) < newest)
                 .toList();
         if (missed.isEmpty()) {
             return Optional.empty();
@@ -97,6 +100,18 @@ public record LateBackup(
         long from = known != 0 ? known : Math.min(until, startMicros(state, job));
         return Optional.of(
                 new LateBackup(job.row().orElseThrow().piece(), job.client(), machine, missed, from, until, false));
+    }
+
+    /** Whether a log goes on within the last second of another one, as when its server has stopped after a checkpoint. */
+    private static boolean extendsCheckpoint(ClusterState state, JobRecord job) {
+        CatalogRecord log = job.row().orElseThrow();
+        return Continuous.isLog(log)
+                && state.jobsOf(job.client()).stream()
+                        .flatMap(other -> other.row().stream())
+                        .anyMatch(other -> other.dataPiece().equals(log.dataPiece())
+                                && other.sizeBytes() < log.sizeBytes()
+                                && Continuous.coveredUntil(other.optional())
+                                        .equals(Continuous.coveredUntil(log.optional())));
     }
 
     private static long knownMicros(MachinesInService machines, String source) {

@@ -39,10 +39,21 @@ record RecoveryPoint(String source, CatalogRecord backup, Optional<Instant> unti
 
     /** A log that reaches a moment also has the transactions that followed while it was read. This leaves them out. */
     RecoveryPoint endingAt(long micros) {
-        boolean isLog = Continuous.isOf(backup) && !Continuous.hasStates(backup);
-        return isLog && micros() == micros
+        return Continuous.isLog(backup) && micros() == micros
                 ? new RecoveryPoint(source, backup, Optional.of(Micros.toInstant(micros)), checkpoint)
                 : this;
+    }
+
+    /**
+     * Whether a continuous backup may have changes that a restore lacks. A log is cut before a second, and its checkpoint of that
+     * second may have brought transactions from within it.
+     *
+     * @param until where the restore has ended; empty if it has taken all of a backup that reaches {@code momentMicros}
+     */
+    static boolean hasChangesBeyond(CatalogRecord backup, Optional<Instant> until, long momentMicros) {
+        long changed = Micros.of(Continuous.lastChange(backup.optional()));
+        long restored = until.map(Micros::of).orElse(momentMicros);
+        return changed > restored || (changed == restored && until.isPresent() && Continuous.isLog(backup));
     }
 
     static long microsOf(CatalogRecord backup) {

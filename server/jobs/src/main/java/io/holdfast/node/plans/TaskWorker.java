@@ -40,6 +40,7 @@ import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.Uuid7;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -357,15 +358,13 @@ final class TaskWorker {
         if (run.moment() == null || run.mode() != RunMode.RECOVER || !run.changesClients()) {
             return "";
         }
-        long restored = RestoreSpec.of(restore.job())
-                .until()
-                .map(Micros::of)
-                .orElse(run.moment().micros());
+        long moment = run.moment().micros();
+        Optional<Instant> cut = RestoreSpec.of(restore.job()).until();
         CatalogRecord newest = lookup.resolveAlone(client)
                 .point()
                 .map(RecoveryPoint::backup)
                 .filter(row -> Continuous.isOf(row) && BackupFacts.of(row).isOf(machine.peer()))
-                .filter(row -> Micros.of(Continuous.lastChange(row.optional())) > restored)
+                .filter(row -> RecoveryPoint.hasChangesBeyond(row, cut, moment))
                 .orElse(null);
         if (newest == null) {
             return "";
@@ -379,7 +378,7 @@ final class TaskWorker {
                                     client.id(),
                                     machine.peer(),
                                     List.of(newest.dataPiece()),
-                                    restored,
+                                    cut.map(Micros::of).orElse(moment),
                                     until,
                                     true))
                     .forEach(context.stateStore()::submit);

@@ -165,6 +165,10 @@ class LateBackupTest {
     }
 
     private JobRecord shipWal(long seconds, Map<String, String> more) {
+        return shipWal(seconds, 1000, more);
+    }
+
+    private JobRecord shipWal(long seconds, long bytes, Map<String, String> more) {
         jobs++;
         Job job = JobPlanner.backup(
                 local.lookup(),
@@ -175,7 +179,7 @@ class LateBackupTest {
         long start = TestCluster.START / TestCluster.SECOND;
         Map<String, String> fields = new HashMap<>(more);
         fields.put(Coverage.FIELD, start + "-" + (start + seconds));
-        return local.complete(local.open(job, "backup", TestCluster.CRIT, Continuous.LEVEL), 1, fields);
+        return local.complete(local.open(job, "backup", TestCluster.CRIT, Continuous.LEVEL), 1, bytes, fields);
     }
 
     @ParameterizedTest
@@ -205,6 +209,21 @@ class LateBackupTest {
 
         adopt(shipWal(
                 629, Map.of(Continuous.CHANGED, Long.toString(TestCluster.START / TestCluster.SECOND + changed))));
+
+        assertThat(late()).hasSize(late);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1000, 600, 0", "1100, 597, 0", "1100, 600, 1"})
+    void aLogIsLateIfItGoesOnWithinTheSecondThatDrHad(long bytes, long changed, int late) {
+        dr.apply(new StateCommand.PieceRecovered(shipWal(600), TestCluster.LOCAL_LINEAGE));
+        confirm(backUp(dr, SERVER), List.of(SERVER));
+        dr.handOver("l1", local);
+
+        adopt(shipWal(
+                600,
+                bytes,
+                Map.of(Continuous.CHANGED, Long.toString(TestCluster.START / TestCluster.SECOND + changed))));
 
         assertThat(late()).hasSize(late);
     }

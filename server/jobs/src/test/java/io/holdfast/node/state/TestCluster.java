@@ -359,13 +359,17 @@ public final class TestCluster {
 
     /** @param more free fields of its catalog row */
     public JobRecord complete(JobRecord job, long files, Map<String, String> more) {
-        CatalogRecord row = JobPlanner.catalogRow(lookup(), job, 1000, more);
+        return complete(job, files, 1000, more);
+    }
+
+    public JobRecord complete(JobRecord job, long files, long bytes, Map<String, String> more) {
+        CatalogRecord row = JobPlanner.catalogRow(lookup(), job, bytes, more);
         apply(new StateCommand.JobEnded(
                 job.id(),
                 JobState.COMPLETE,
                 Optional.of(row),
                 Optional.of(chunkId(job.id().getLeastSignificantBits())),
-                new JobTotals(files, 3, 1000, 500, 400, 250, 0),
+                new JobTotals(files, 3, bytes, 500, 400, 250, 0),
                 "",
                 Optional.empty()));
         return job(job.id());
