@@ -7,11 +7,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.agent.database.ClientMachine.Backup;
 import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Outcome;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -75,6 +78,25 @@ class MariaDbLogsIT extends DatabaseServers {
         assertThat(failed(client.restore(second, "mariadb://counted2?until:" + inserted)))
                 .contains("log");
         assertThat(maria("", "SHOW DATABASES LIKE 'counted2'")).isEmpty();
+    }
+
+    @Test
+    void aDumpShowsWhatTheLogMissesAsItsServerDoes() throws Exception {
+        maria("", """
+                CREATE DATABASE parent; USE parent; CREATE TABLE p (id INT PRIMARY KEY);
+                CREATE TABLE c (id INT COMMENT 'no nextval(s)', FOREIGN KEY (id) REFERENCES p (id) ON DELETE CASCADE);
+                CREATE DATABASE child; CREATE TABLE child.c (id INT, FOREIGN KEY (id) REFERENCES parent.p (id) ON UPDATE SET NULL);
+                CREATE DATABASE numbered; USE numbered; CREATE SEQUENCE s; CREATE TABLE t (id INT DEFAULT (NEXT VALUE FOR s))\
+                """);
+
+        assertThat(unloggedInDump("parent")).isEmpty();
+        assertThat(unloggedInDump("child").orElseThrow()).contains("table c cascades");
+        assertThat(unloggedInDump("numbered").orElseThrow()).contains("table t has a DEFAULT NEXTVAL");
+    }
+
+    private Optional<String> unloggedInDump(String database) throws IOException {
+        String dump = client.sh("mariadb-dump --no-defaults -S maria.sock " + database);
+        return BinlogCoverageCheck.findUnloggedChanges(new ByteArrayInputStream(dump.getBytes(StandardCharsets.UTF_8)));
     }
 
     @Test

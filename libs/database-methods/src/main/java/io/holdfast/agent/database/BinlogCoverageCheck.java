@@ -1,16 +1,19 @@
 package io.holdfast.agent.database;
 
+import com.google.common.io.ByteStreams;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.DumpWriter;
 import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.standard.Letters;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /** Checks that a server's binary log covers all changes to a database. Replaying an incomplete one would restore stale data. */
@@ -136,15 +139,65 @@ final class BinlogCoverageCheck {
                 ? List.of()
                 : server.queryNames(monitor, "", SEQUENCE_DEFAULT_QUERY.replace("<hex>", hexName));
         if (!numbered.isEmpty()) {
-            return Optional.of(
-                    "table %s has a DEFAULT NEXTVAL, whose advance MariaDB does not always log. Call NEXTVAL in the INSERT or a trigger, or use AUTO_INCREMENT"
-                            .formatted(numbered.getFirst()));
+            return Optional.of(sequenceProblem(numbered.getFirst()));
         }
         return server.queryNames(monitor, "", FOREIGN_CASCADE_QUERY.replace("<hex>", hexName)).stream()
                 .findFirst()
-                .map(
-                        "a foreign key of table %s cascades from another database, which the binary log does not show. Make it RESTRICT"
-                                ::formatted);
+                .map(BinlogCoverageCheck::cascadeProblem);
+    }
+
+    /** Like the other {@code findUnloggedChanges}, for a schema that only a MariaDB dump has. Reads and closes the stream. */
+    static Optional<String> findUnloggedChanges(InputStream dump) throws IOException {
+        TableScanner scanner = new TableScanner();
+        try (InputStream lines = new LineFilterStream(dump, scanner)) {
+            ByteStreams.exhaust(lines);
+        }
+        return scanner.problem;
+    }
+
+    /** A dump has each column and each constraint of a table on an indented line. */
+    private static final class TableScanner implements LineFilterStream.Filter {
+        private static final String CREATE = "CREATE TABLE ";
+        private static final Pattern QUOTED = Pattern.compile("`[^`]*+`|\"[^\"]*+\"|'(?:[^'\\\\]++|\\\\.)*+'");
+        private static final Pattern FOREIGN_CASCADE =
+                Pattern.compile(" REFERENCES \\S+\\.\\S+ .* ON (DELETE|UPDATE) (CASCADE|SET)");
+
+        private Optional<String> table = Optional.empty();
+        private Optional<String> problem = Optional.empty();
+        private boolean inStoredCode;
+
+        @Override
+        public String apply(String part, boolean startsLine) {
+            if (!startsLine || problem.isPresent()) {
+                return "";
+            }
+            if (part.startsWith("DELIMITER ")) {
+                inStoredCode = !part.strip().equals("DELIMITER ;");
+            } else if (!inStoredCode && part.startsWith(CREATE)) {
+                String name = part.substring(CREATE.length()).replaceFirst(" \\(\\s*$", "");
+                table = Optional.of(MariaDbClientRunner.unquoteIdentifier(LineFilterStream.fromRaw(name)));
+            } else if (part.startsWith(")")) {
+                table = Optional.empty();
+            } else if (table.isPresent()) {
+                String words = QUOTED.matcher(part).replaceAll("_");
+                if (words.contains("nextval(")) {
+                    problem = table.map(BinlogCoverageCheck::sequenceProblem);
+                } else if (FOREIGN_CASCADE.matcher(words).find()) {
+                    problem = table.map(BinlogCoverageCheck::cascadeProblem);
+                }
+            }
+            return "";
+        }
+    }
+
+    private static String sequenceProblem(String table) {
+        return "table %s has a DEFAULT NEXTVAL, whose advance MariaDB does not always log. Call NEXTVAL in the INSERT or a trigger, or use AUTO_INCREMENT"
+                .formatted(table);
+    }
+
+    private static String cascadeProblem(String table) {
+        return "a foreign key of table %s cascades from another database, which the binary log does not show. Make it RESTRICT"
+                .formatted(table);
     }
 
     private static Optional<String> findUnset(Map<String, String> settings, List<String> required) {

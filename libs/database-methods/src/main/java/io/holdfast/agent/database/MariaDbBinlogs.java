@@ -221,6 +221,26 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
         }
     }
 
+    /** Refuses a dump whose logs would not give the right data. Changes nothing. */
+    static void requireReplayable(StoredDump base) throws IOException {
+        var _ = startOf(base);
+        // A dump gets this note only if its schema has passed the check on the server.
+        Optional<String> unlogged = BinlogPosition.of(base).isPresent()
+                ? Optional.empty()
+                : BinlogCoverageCheck.findUnloggedChanges(base.peek(MariaDbMethod.DUMP_FILE));
+        if (unlogged.isPresent()) {
+            throw JobFailed.refusal("Nothing was restored, because the logs cannot be replayed: " + unlogged.get());
+        }
+    }
+
+    private static Matcher startOf(StoredDump base) throws IOException {
+        Matcher from = POSITION_PATTERN.matcher(base.note(PitrLogs.POSITION_KEY).orElse(""));
+        if (!from.matches() || !PitrLogs.logsAfter(base).names().contains(from.group(1))) {
+            throw new JobFailed("This backup lacks its first log");
+        }
+        return from;
+    }
+
     /**
      * Replays the changes between two dumps into a copy of the first.
      *
@@ -229,15 +249,8 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
     static void replay(MariaDbClientRunner loader, StoredDump base, String original, String copy, Instant until)
             throws IOException {
         JobMonitor monitor = base.monitor();
-        Matcher from = POSITION_PATTERN.matcher(base.note(PitrLogs.POSITION_KEY).orElse(""));
+        Matcher from = startOf(base);
         StoredDump logs = PitrLogs.logsAfter(base);
-        if (!from.matches() || !logs.names().contains(from.group(1))) {
-            throw new JobFailed("This backup lacks its first log");
-        }
-        Optional<String> unlogged = BinlogCoverageCheck.findUnloggedChanges(loader, copy, monitor);
-        if (unlogged.isPresent()) {
-            throw new JobFailed("The logs cannot be replayed: " + unlogged.get());
-        }
         BinlogTimeFilter timeFilter = new BinlogTimeFilter(original, until, monitor::warn);
         List<BinlogTimeFilter.Log> scanned = new ArrayList<>();
         for (String name : logs.names().stream()

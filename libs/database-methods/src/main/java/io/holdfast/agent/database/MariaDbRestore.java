@@ -89,6 +89,9 @@ final class MariaDbRestore {
         }
         preflight.requirePrivileges(session, List.of(stagingDatabase, target), replaysLogs);
         preflight.requireCollation(collation);
+        if (replaysLogs && shipped.isEmpty()) {
+            MariaDbBinlogs.requireReplayable(base);
+        }
         if (renamed && output.has(MariaDbAccountRestore.TAKE_OVER_FLAG)) {
             throw JobFailed.refusal("A copy under another name gets no accounts; nothing was restored. Omit '%s'"
                     .formatted(MariaDbAccountRestore.TAKE_OVER_FLAG));
