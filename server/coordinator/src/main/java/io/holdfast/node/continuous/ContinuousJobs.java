@@ -38,7 +38,6 @@ import io.holdfast.replication.state.ReplicationStatus;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.CatalogRecord;
-import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Job;
@@ -493,9 +492,9 @@ public final class ContinuousJobs {
         if (WalSource.isBase(source)) {
             return Optional.empty();
         }
-        if (ContinuousPlanner.sourcesOf(state, client).indexOf(source) >= ClientResource.MAX_CONTINUOUS_SOURCES) {
-            return Optional.of("the client has more than %d continuous sources. Name its guests one by one"
-                    .formatted(ClientResource.MAX_CONTINUOUS_SOURCES));
+        Optional<String> limit = ContinuousPlanner.exceededLimit(state, client, source);
+        if (limit.isPresent()) {
+            return limit;
         }
         if (!MachinesInService.of(state, client.id())
                 .unconfirmedSources(List.of(source), machine, Long.MAX_VALUE)

@@ -1,5 +1,8 @@
 package io.holdfast.node.jobs;
 
+import com.google.common.cache.CacheBuilder;
+import com.google.common.cache.CacheLoader;
+import com.google.common.cache.LoadingCache;
 import io.holdfast.agent.proto.v1.BackupOrder;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.BackupFacts;
@@ -21,8 +24,13 @@ import io.holdfast.standard.Source;
 import io.holdfast.standard.UndoCopy;
 import io.holdfast.standard.WalSource;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Plans {@link Continuous} jobs: what they follow, what they build on, and what their orders say. Pure. */
 public final class ContinuousPlanner {
@@ -33,31 +41,81 @@ public final class ContinuousPlanner {
      */
     private static final int MAX_SOURCES = ClusterState.MAX_JOBS / 40;
 
+    private static final String LIMIT_TEXT =
+            "a cluster protects at most %d sources continuously".formatted(MAX_SOURCES);
+
+    /** Each round asks for each guest, and the answer takes all clients. Weak keys compare by identity. */
+    private static final LoadingCache<ClusterState, Set<Guest>> EXCESS_GUESTS =
+            CacheBuilder.newBuilder().weakKeys().build(CacheLoader.from(ContinuousPlanner::excessGuests));
+
+    private record Guest(UUID client, String source) {
+        boolean wasFollowed(ClusterState state) {
+            return state.jobsOf(client).stream().anyMatch(job -> ClusterHistory.follows(job, source));
+        }
+    }
+
     private ContinuousPlanner() {}
 
     /** @throws ApiException REFUSED if a client's new settings would give the cluster too many continuous sources */
     public static void requireWithinLimit(ClusterState state, Resource written) {
-        if (written.type() != Resource.Type.CLIENT
-                || !ClientResource.of(written).continuous()) {
+        if (written.type() != Resource.Type.CLIENT) {
             return;
         }
         StateQueries queries = StateQueries.of(state);
-        int added = ClientResource.of(written).continuousSources().size()
-                - queries.client(written.id())
-                        .map(old -> old.view().continuousSources().size())
-                        .orElse(0);
-        if (added > 0
-                && added
-                                + queries.clients().stream()
-                                        .mapToInt(client ->
-                                                sourcesOf(state, client).size())
-                                        .sum()
-                        > MAX_SOURCES) {
+        int before = queries.client(written.id()).map(old -> count(state, old)).orElse(0);
+        int added = count(state, new StateQueries.Client(written.id(), ClientResource.of(written))) - before;
+        // A cluster that is beyond the limit may still change or reduce what it has.
+        if (added > 0 && added + count(queries) > MAX_SOURCES) {
             throw ApiException.refused(
-                    "Refused client '%s': a cluster protects at most %d sources continuously"
-                            .formatted(written.name(), MAX_SOURCES),
-                    "Set --continuous=false for it, or for another client");
+                    "Refused client '%s': %s".formatted(written.name(), LIMIT_TEXT),
+                    "Turn --continuous and --ship-wal off for it, or for another client");
         }
+    }
+
+    /** Why a guest that a pattern has found is not followed; empty if the limits leave room for it, as for any listed source. */
+    public static Optional<String> exceededLimit(ClusterState state, StateQueries.Client client, String source) {
+        if (client.view().continuousSources().contains(source)) {
+            return Optional.empty();
+        }
+        if (sourcesOf(state, client).indexOf(source) >= ClientResource.MAX_CONTINUOUS_SOURCES) {
+            return Optional.of("the client has more than %d continuous sources. Name its guests one by one"
+                    .formatted(ClientResource.MAX_CONTINUOUS_SOURCES));
+        }
+        return Optional.of(LIMIT_TEXT + ". Turn that off for another client")
+                .filter(_ -> EXCESS_GUESTS.getUnchecked(state).contains(new Guest(client.id(), source)));
+    }
+
+    /** Guests that are followed already keep their place. */
+    private static Set<Guest> excessGuests(ClusterState state) {
+        StateQueries queries = StateQueries.of(state);
+        int excess = count(queries) - MAX_SOURCES;
+        if (excess <= 0) {
+            return Set.of();
+        }
+        return queries.clients().stream()
+                .flatMap(client -> foundGuests(state, client))
+                .sorted(Comparator.comparing(guest -> guest.wasFollowed(state)))
+                .limit(excess)
+                .collect(Collectors.toSet());
+    }
+
+    private static Stream<Guest> foundGuests(ClusterState state, StateQueries.Client client) {
+        List<String> listed = client.view().continuousSources();
+        return sourcesOf(state, client).stream()
+                .limit(ClientResource.MAX_CONTINUOUS_SOURCES)
+                .filter(source -> !listed.contains(source))
+                .map(source -> new Guest(client.id(), source));
+    }
+
+    private static int count(StateQueries queries) {
+        return queries.clients().stream()
+                .mapToInt(client -> count(queries.state(), client))
+                .sum();
+    }
+
+    private static int count(ClusterState state, StateQueries.Client client) {
+        int all = sourcesOf(state, client).size();
+        return client.view().continuous() ? Math.min(all, ClientResource.MAX_CONTINUOUS_SOURCES) : all;
     }
 
     /** A client's continuous sources, with the guests that are present in place of a pattern. */
