@@ -24,9 +24,9 @@ final class MariaDbLogsOnlyBackup {
         StoredDump before = dump.previousDump().filter(_ -> logs.isPresent()).orElseThrow(() -> failure);
         String position = before.note(PitrLogs.POSITION_KEY).orElseThrow(() -> failure);
         PitrLogs.recordEndTime(dump, () -> server.sql(dump.monitor(), "SELECT UNIX_TIMESTAMP()"));
-        DumpWriter earlier = dump.folder("before");
+        DumpWriter earlier = dump.folder(PitrLogs.BEFORE_FOLDER);
         try {
-            logs.orElseThrow().addLogsSince(database, position, earlier.folder("logs"));
+            logs.orElseThrow().addLogsSince(database, position, earlier.folder(PitrLogs.LOGS_FOLDER));
         } catch (JobFailed e) {
             dump.monitor().say("logs", "none follow the previous backup: " + e.getMessage());
             throw failure;

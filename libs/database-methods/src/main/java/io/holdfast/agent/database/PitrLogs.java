@@ -29,8 +29,8 @@ final class PitrLogs {
     /** The note with a time, in whole seconds, by which the dump had ended and up to which its logs reach. */
     static final String END_TIME_KEY = "taken";
 
-    private static final String BEFORE_FOLDER = "before";
-    private static final String LOGS_FOLDER = "logs";
+    static final String BEFORE_FOLDER = "before";
+    static final String LOGS_FOLDER = "logs";
 
     private PitrLogs() {}
 

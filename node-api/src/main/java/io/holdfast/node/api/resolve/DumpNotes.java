@@ -26,7 +26,7 @@ public record DumpNotes(Optional<Instant> takenAt, List<String> backupEnds, bool
     public static final DumpNotes UNKNOWN = new DumpNotes(Optional.empty(), List.of(), true);
 
     /** The folder of a dump that has the previous dump and the logs since. */
-    static final String BEFORE_FOLDER = "before";
+    public static final String BEFORE_FOLDER = "before";
 
     private static final Pattern TAKEN_PATTERN = Pattern.compile("taken=([0-9T:-]{19}Z)");
 

@@ -4,13 +4,14 @@ import io.holdfast.common.TerminalEscaper;
 import io.holdfast.node.api.BrowseApi.ChangeList;
 import io.holdfast.node.api.BrowseApi.PathChange;
 import io.holdfast.node.api.PlanRun.TaskState;
+import io.holdfast.node.api.resolve.DumpNotes;
 import io.holdfast.node.state.MachineFiles;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.SourceKind;
 import io.holdfast.standard.WalSource;
 import java.util.List;
 import java.util.UUID;
-import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -43,9 +44,8 @@ final class LateWrites {
 
     /** A dump of MariaDB brings the one before along, which is another one each time. */
     private static boolean isEarlierDump(String source, PathChange change) {
-        String path = ("/" + change.path())
-                .replaceFirst("^/+(" + Pattern.quote(Source.path(source).substring(1)) + "/)?", "");
-        return source.startsWith(SourceKind.MARIADB.method() + "://") && path.startsWith("before/");
+        return Source.parse(source).method().equals(SourceKind.MARIADB.method())
+                && ClientResource.isIn(change.path(), Source.path(source) + "/" + DumpNotes.BEFORE_FOLDER);
     }
 
     static TaskResult unknown(String why) {

@@ -90,7 +90,7 @@ class PlanSafetyTest {
         String folder = Source.path("mariadb://before");
         assertThat(lateWrites("mariadb://before", folder + "/before/dump.sql", 9))
                 .isEqualTo(TaskState.DONE);
-        assertThat(lateWrites("mariadb://before", "/before/dump.sql", 9)).isEqualTo(TaskState.DONE);
+        assertThat(lateWrites("mariadb://before", folder + "/before.sql", 9)).isEqualTo(TaskState.WARNING);
         assertThat(lateWrites("mariadb://before", folder + "/dump.sql", 9)).isEqualTo(TaskState.WARNING);
     }
 
