@@ -8,6 +8,8 @@ import io.holdfast.node.api.RestorePointApi.Refusal;
 import io.holdfast.node.api.RestorePointApi.Unclean;
 import io.holdfast.node.api.RestorePointApi.Wish;
 import io.holdfast.standard.Micros;
+import io.holdfast.standard.Source;
+import io.holdfast.standard.SourceKind;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.ZoneId;
@@ -148,6 +150,27 @@ final class Answers {
                 Reason.GAP,
                 time(moment) + " is in the future",
                 "Check the date and the time zone. For the newest data, name no time");
+    }
+
+    Outcome tooEarly(String source, Instant moment, Instant earliest) {
+        return refuse(
+                Reason.GAP,
+                "No log of %s has %s. The earliest possible moment is %s"
+                        .formatted(source, time(moment), time(earliest)),
+                "Choose a later moment, or a backup with --at");
+    }
+
+    Outcome noLogs(String source, Instant moment) {
+        String remedy = switch (SourceKind.of(Source.parse(source).method()).orElse(SourceKind.FILES)) {
+            case MARIADB ->
+                ". For later moments, set log_bin and binlog_format = ROW in [mysqld], restart the server, and back up. The log of a backup names what it lacks";
+            case MYSQL -> ". For later moments: holdfast client set %s --continuous".formatted(wish.client());
+            default -> "";
+        };
+        return refuse(
+                Reason.GAP,
+                "%s was backed up without a log, so %s cannot be restored".formatted(source, time(moment)),
+                "Choose a backup with --at" + remedy);
     }
 
     Outcome noLaterBackup(String source, Instant moment, Optional<String> machine) {

@@ -60,8 +60,12 @@ public record DumpNotes(Optional<Instant> takenAt, List<String> backupEnds, bool
         }
     }
 
-    /**
-     * Whether two backups that overlap in time belong to different histories. Otherwise they would share the end of a base
+    /** Whether the server kept no log that could continue the dump. Only a dump with a position in one records its end. */
+    boolean isUnlogged() {
+        return !mayHaveLogs && takenAt.isEmpty();
+    }
+
+    /** Whether two backups that overlap in time belong to different histories. Otherwise they would share the end of a base
      * backup.
      */
     boolean hasDivergedFrom(DumpNotes other) {

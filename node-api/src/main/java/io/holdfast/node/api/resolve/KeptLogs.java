@@ -2,10 +2,13 @@ package io.holdfast.node.api.resolve;
 
 import io.holdfast.node.api.BackupQuery;
 import io.holdfast.node.api.resolve.BackupHistory.Service;
+import io.holdfast.standard.Coverage;
 import io.holdfast.standard.Micros;
+import io.holdfast.standard.WalSource;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BinaryOperator;
 
 /**
  * Finds a moment in the logs that backups keep: binary logs, or archived WAL. Each backup has its machine's previous dump and the
@@ -24,15 +27,38 @@ record KeptLogs(BackupHistory history, Answers answers, String database) {
         if (walGap.isPresent() && next.filter(one -> notes(one).mayHaveLogs()).isEmpty()) {
             return walGap.get();
         }
+        if (next.or(() -> own.stream().findFirst())
+                .filter(one -> notes(one).isUnlogged())
+                .isPresent()) {
+            return answers.noLogs(database, moment);
+        }
         if (next.isEmpty()) {
             return all.isEmpty()
                     ? answers.noBackup()
                     : answers.noLaterBackup(
                             database, moment, Optional.of(service.machineName()).filter(_ -> !own.equals(all)));
         }
+        Optional<Instant> earliest = next.filter(all.getLast()::equals).flatMap(this::earliestMoment);
+        if (earliest.filter(moment::isBefore).isPresent()) {
+            return answers.tooEarly(database, moment, earliest.get());
+        }
         return beginsInService(next.get(), own, service)
                 ? new Outcome.Found(next.get(), Optional.of(moment))
                 : answers.logsPredateService(database, service, next.get());
+    }
+
+    /** Empty if no agent tells. A continuous backup may have outlived the dump on which it builds. */
+    private Optional<Instant> earliestMoment(StoredBackup oldest) {
+        DumpNotes own = notes(oldest);
+        BackupQuery followed =
+                BackupQuery.UNDATED.containing(WalSource.of(database)).continuous();
+        return (own.mayHaveLogs() ? notesBefore(oldest) : own)
+                .takenAt()
+                .map(end -> history.backups()
+                        .filter(one -> followed.allows(one.facts()))
+                        .flatMap(one -> one.coverage().stream())
+                        .map(Coverage::from)
+                        .reduce(end, BinaryOperator.minBy(Instant::compareTo)));
     }
 
     private Optional<StoredBackup> firstEndingAfter(Instant moment, List<StoredBackup> backups) {
@@ -59,17 +85,21 @@ record KeptLogs(BackupHistory history, Answers answers, String database) {
     /** A machine enters service by a restore, which its logs cannot replay. So the dump that they continue must be later. */
     private boolean beginsInService(StoredBackup backup, List<StoredBackup> own, Service service) {
         long since = service.sinceMicros();
-        String folder = backup.folderOf(database);
-        String before = (folder.isEmpty() ? "" : folder + "/") + DumpNotes.BEFORE_FOLDER;
+
         return since == 0
                 || own.stream()
                         .filter(one -> !one.lacks(database))
                         .anyMatch(one -> one.micros() >= since && one.micros() < backup.micros())
                 // That dump's own backup may have expired.
-                || history.notes(backup, before)
+                || notesBefore(backup)
                         .takenAt()
                         .filter(end -> Micros.of(end) > since)
                         .isPresent();
+    }
+
+    private DumpNotes notesBefore(StoredBackup backup) {
+        String folder = backup.folderOf(database);
+        return history.notes(backup, (folder.isEmpty() ? "" : folder + "/") + DumpNotes.BEFORE_FOLDER);
     }
 
     private DumpNotes notes(StoredBackup backup) {

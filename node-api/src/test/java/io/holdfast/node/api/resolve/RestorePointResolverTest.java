@@ -362,4 +362,29 @@ class RestorePointResolverTest {
         assertThat(newest(SERVER).refusal().lastClean()).isEqualTo(clean);
         assertThat(moment(SERVER, 150).backup()).isEqualTo(clean);
     }
+
+    @Test
+    void aMomentBeforeAllLogsIsRefusedWithTheEarliestOne() {
+        UUID first = dump(CRM, 100, Site.LOCAL);
+        dump(CRM, 200, Site.LOCAL);
+        notes.put(first + "before", new DumpNotes(Optional.of(at(60)), List.of(), false));
+        assertRefused(moment(CRM, 50), Reason.GAP, "earliest possible moment is 1970-01-01T01:00:00Z");
+        assertState(moment(CRM, 60), first, 60);
+
+        notes.put(first.toString(), new DumpNotes(Optional.of(at(101)), List.of(), false));
+        assertRefused(moment(CRM, 60), Reason.GAP, "earliest possible moment is 1970-01-01T01:41:00Z");
+
+        add(CRM, "mariadb/log", 72, Site.LOCAL, Map.of(Coverage.FIELD, new Coverage(at(70), at(90)).text()));
+        assertRefused(moment(CRM, 60), Reason.GAP, "earliest possible moment is 1970-01-01T01:10:00Z");
+    }
+
+    @Test
+    void aServerWithoutABinaryLogIsToldWhatToSet() {
+        UUID only = dump(CRM, 100, Site.LOCAL);
+        assertThat(moment(CRM, 150).refusal().next()).contains("back up now");
+
+        notes.put(only.toString(), new DumpNotes(Optional.empty(), List.of(), false));
+        assertThat(moment(CRM, 150).refusal().next()).contains("log_bin").doesNotContain("back up now");
+        assertThat(moment(CRM, 50).refusal().next()).contains("log_bin");
+    }
 }
