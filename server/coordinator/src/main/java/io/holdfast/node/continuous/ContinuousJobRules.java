@@ -303,10 +303,15 @@ record ContinuousJobRules(List<JobRecord> jobs, List<JobRecord> pieces, List<Job
                 });
     }
 
+    /** Leaves out the backups that a passive site lacks. It has those that were recovered from its own time as the active one. */
+    ContinuousJobRules alsoAt(Site passive) {
+        return filter(
+                job -> job.isProtected() || (job.recovered() && job.epoch().site() == passive));
+    }
+
     /** The newest moment that a catalogued backup restores. */
-    Optional<Instant> coveredUntil(boolean atBothSites) {
+    Optional<Instant> coveredUntil() {
         return pieces.stream()
-                .filter(job -> !atBothSites || job.isProtected())
                 .map(job -> job.row().orElseThrow())
                 .max(Comparator.comparingLong(CatalogRecord::backupTimeMicros).thenComparing(Continuous.BY_EXTENT))
                 .map(row -> Continuous.coveredUntil(row.optional()));

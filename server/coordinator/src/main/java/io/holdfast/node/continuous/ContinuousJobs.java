@@ -543,7 +543,7 @@ public final class ContinuousJobs {
         boolean isUnobserved = !isLeader.getAsBoolean() && rules.openJob().isPresent();
         Optional<Instant> here = rules.openJob().filter(_ -> isUnobserved).flatMap(arrived::of);
         Double stored = lagSeconds(
-                live.flatMap(CheckpointProgress::storedUntil).or(() -> here).or(() -> all.coveredUntil(false)));
+                live.flatMap(CheckpointProgress::storedUntil).or(() -> here).or(all::coveredUntil));
         Optional<String> problem = queries.noBackupReason(client, queries.activeSite())
                 .or(() -> rules.openJob()
                         .flatMap(job -> jobRunner.slotAwaitedBy(job.id()))
@@ -556,7 +556,7 @@ public final class ContinuousJobs {
                 stored,
                 lagSeconds(live.flatMap(CheckpointProgress::protectedUntil)
                         .or(() -> here.filter(_ -> arrived.site() != queries.activeSite()))
-                        .or(() -> all.coveredUntil(true))
+                        .or(() -> all.alsoAt(queries.activeSite().peer()).coveredUntil())
                         .map(moment -> client.view().continuous() ? Continuous.sharedMoment(moment) : moment)),
                 problem.orElse(null),
                 isLeader.getAsBoolean() ? isAdoptionPending(queries.state(), client, all) : null);

@@ -10,6 +10,7 @@ import io.holdfast.replication.state.JobTotals;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Continuous;
+import io.holdfast.standard.Coverage;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Uuid7;
@@ -181,5 +182,15 @@ class ContinuousJobRulesTest {
         assertThat(rules().jobs()).hasSizeBetween(31, 40);
         assertThat(rules().interruptedJob()).isPresent();
         assertThat(rules().blockingReason()).contains("no server");
+    }
+
+    @Test
+    void aBackupThatIsRecoveredFromTheOtherSiteIsAtBoth() {
+        TestCluster active = cluster.failover(new Epoch(2, Site.DR));
+        JobRecord checkpoint = cluster.complete(open(), 1, Map.of(Coverage.FIELD, "0-600"));
+        cluster = active.apply(new StateCommand.PieceRecovered(checkpoint, TestCluster.LOCAL_LINEAGE));
+
+        assertThat(rules().alsoAt(Site.LOCAL).coveredUntil()).contains(Instant.ofEpochSecond(600));
+        assertThat(rules().alsoAt(Site.DR).coveredUntil()).isEmpty();
     }
 }
