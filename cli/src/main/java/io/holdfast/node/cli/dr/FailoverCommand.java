@@ -2,6 +2,7 @@ package io.holdfast.node.cli.dr;
 
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.FailoverView;
+import io.holdfast.node.api.NodeApi;
 import io.holdfast.node.api.PlanApi;
 import io.holdfast.node.api.PlanRun;
 import io.holdfast.node.api.PreflightView;
@@ -18,7 +19,10 @@ import io.holdfast.node.cli.support.JobCommandSupport;
 import io.holdfast.node.cli.support.Passphrase;
 import io.holdfast.node.init.ClusterPlan;
 import io.holdfast.node.init.OperatorContext;
+import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
+import io.holdfast.standard.PlanResource;
+import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import java.nio.file.Path;
 import java.util.List;
@@ -134,7 +138,8 @@ public final class FailoverCommand extends ApiCommand {
         boolean refused = preflight.verdict() == PreflightView.Verdict.REFUSED
                 || preflight.verdict() == PreflightView.Verdict.NEEDS_FORCE && !force;
         if (dryRun) {
-            output.result(preflight, FailoverPrinter.format(preflight));
+            String moment = plan == null || newest ? "" : commonMoment(node.api(), plan, preflight);
+            output.result(preflight, FailoverPrinter.format(preflight) + moment);
             return refused ? ExitCode.REFUSED : ExitCode.DONE;
         }
         // Print the full pre-flight only if the user has a decision to make, since the result
@@ -190,5 +195,17 @@ public final class FailoverCommand extends ApiCommand {
             output.note("For all other commands: holdfast operator recover NAME --config " + config);
         }
         return ExitCode.DONE;
+    }
+
+    /** An estimate, since only the active site can plan a run. */
+    private static String commonMoment(NodeApi api, String plan, PreflightView preflight) {
+        List<ClientResource> clients = api.resources(Resource.Type.CLIENT.word()).stream()
+                .map(client -> ClientResource.of(client.toResource()))
+                .toList();
+        Optional<PlanResource> stored = api.resources(Resource.Type.PLAN.word()).stream()
+                .filter(one -> one.name().equals(plan))
+                .findFirst()
+                .map(one -> PlanResource.of(one.toResource()));
+        return FailoverPrinter.formatCommonMoment(preflight.lossLedger(), clients, stored);
     }
 }

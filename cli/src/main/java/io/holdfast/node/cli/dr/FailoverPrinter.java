@@ -13,11 +13,17 @@ import io.holdfast.node.api.SwitchoverView;
 import io.holdfast.node.cli.support.CliFormat;
 import io.holdfast.node.cli.support.JobCommandSupport;
 import io.holdfast.node.cli.support.Verbose;
+import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Continuous;
+import io.holdfast.standard.PlanResource;
 import io.holdfast.standard.WalSource;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
 
 /** Prints failover information as text. */
 final class FailoverPrinter {
@@ -59,6 +65,40 @@ final class FailoverPrinter {
         appendSuspended(text, view.suspended());
         text.append(formatLosses(view.lossLedger().withSources(point -> atLeast(point, before))));
         return text.toString();
+    }
+
+    /**
+     * Names the continuous source that holds a plan's others back; empty if it has none.
+     *
+     * @param plan empty for the plan of all critical clients
+     */
+    static String formatCommonMoment(LossLedgerView ledger, List<ClientResource> clients, Optional<PlanResource> plan) {
+        Set<String> continuous = clients.stream()
+                .filter(client -> client.continuous() && (plan.isPresent() || client.critical()))
+                .map(ClientResource::name)
+                .collect(Collectors.toSet());
+        return Objects.requireNonNullElse(ledger.sources(), List.<SourcePoint>of()).stream()
+                .filter(point -> point.asOf() != null
+                        && continuous.contains(point.clientName())
+                        && Continuous.isPossible(point.source())
+                        && plan.map(own -> restores(own, point)).orElse(true))
+                .min(SourcePoint.OLDEST_FIRST)
+                .map(point -> "The plan would restore its continuous sources as of about %s%s, where %s:%s ends\n"
+                        .formatted(
+                                CliFormat.time(point.asOf()),
+                                point.shipsWal() ? " or later" : "",
+                                point.clientName(),
+                                point.source()))
+                .orElse("");
+    }
+
+    private static boolean restores(PlanResource plan, SourcePoint point) {
+        return plan.steps().stream()
+                .flatMap(step -> step.members().stream())
+                .filter(member -> member.client().equals(point.clientName()))
+                .anyMatch(member -> member.source()
+                        .map(source -> ClientResource.overlap(source, point.source()))
+                        .orElse(true));
     }
 
     private static SourcePoint atLeast(SourcePoint point, LossLedgerView before) {
