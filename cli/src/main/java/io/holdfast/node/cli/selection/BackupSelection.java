@@ -324,21 +324,18 @@ public record BackupSelection(PieceView piece, String path, Optional<Instant> st
 
     /** Prints which backup was selected, and its warnings. */
     public void print(CommandOutput output) {
-        output.note(
-                piece.facts().hasStates()
-                        ? "From the state of %s, in backup %s."
-                                .formatted(
-                                        CliFormat.time(
-                                                Moment.at(state.orElse(Continuous.coveredUntil(piece.optional())))),
-                                        piece.piece())
-                        : piece.facts().isContinuous()
-                                ? "From backup %s, whose log reaches to %s."
-                                        .formatted(
-                                                piece.piece(),
-                                                CliFormat.time(Moment.at(Continuous.coveredUntil(piece.optional()))))
-                                : "From the backup of %s, id %s."
-                                        .formatted(CliFormat.time(piece.backupTime()), piece.piece()));
+        output.note(origin());
         warnings().forEach(output::note);
+    }
+
+    private String origin() {
+        if (!piece.facts().isContinuous()) {
+            return "From the backup of %s, id %s.".formatted(CliFormat.time(piece.backupTime()), piece.piece());
+        }
+        String time = CliFormat.time(Moment.at(state.orElse(Continuous.coveredUntil(piece.optional()))));
+        return piece.facts().hasStates()
+                ? "From the state of %s, in backup %s.".formatted(time, piece.piece())
+                : "From backup %s, whose log reaches to %s.".formatted(piece.piece(), time);
     }
 
     /** Returns the warnings about this backup, and about newer ones that were skipped. */
