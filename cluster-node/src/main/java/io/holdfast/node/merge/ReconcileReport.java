@@ -5,6 +5,7 @@ import io.holdfast.node.api.Protection;
 import io.holdfast.node.api.ReconcileView;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.init.Invitation;
+import io.holdfast.node.jobs.ClusterHistory;
 import io.holdfast.node.jobs.LateBackup;
 import io.holdfast.node.jobs.LateBackupAdvice;
 import io.holdfast.node.jobs.LateBackupHolds;
@@ -47,11 +48,14 @@ public final class ReconcileReport {
         Optional<DivergenceReport> report = ReturnedSiteViews.report(state, failover);
         List<UUID> aborted = state.lossLedger().stream()
                 .map(e -> e.job())
-                .filter(id -> state.job(id).filter(j -> !j.state().isComplete()).isPresent())
+                .filter(id -> state.job(id)
+                        .filter(j -> !j.state().isComplete() && !ClusterHistory.isAdopted(state, j.client(), id))
+                        .isPresent())
                 .toList();
         List<UUID> unseen = report.stream()
                 .flatMap(r -> r.jobs().stream())
-                .filter(j -> j.fate() == DivergentJob.Fate.ABORTED)
+                .filter(j ->
+                        j.fate() == DivergentJob.Fate.ABORTED && !ClusterHistory.isAdopted(state, j.client(), j.job()))
                 .map(DivergentJob::job)
                 .filter(id -> !aborted.contains(id))
                 .toList();

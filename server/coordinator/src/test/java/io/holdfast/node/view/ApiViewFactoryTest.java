@@ -7,6 +7,7 @@ import io.holdfast.agent.proto.v1.LogLine;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.Progress;
 import io.holdfast.catalog.CatalogRow;
+import io.holdfast.chunk.PieceHeader;
 import io.holdfast.node.api.IdentifierView;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.Level;
@@ -16,24 +17,32 @@ import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Protection;
 import io.holdfast.node.api.RpoAtRisk;
 import io.holdfast.node.api.SuspendedView;
+import io.holdfast.node.jobs.ContinuousPlanner;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.JobProgressTracker;
 import io.holdfast.node.retention.RetentionService;
+import io.holdfast.node.state.RealSites;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.TestCluster;
+import io.holdfast.node.stores.Checkpoints;
 import io.holdfast.node.stores.StorageFailoverManager;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.replication.state.StateCommand;
+import io.holdfast.standard.CatalogRecord;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Job;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.RestoreSpec;
 import io.holdfast.standard.Retention;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.Uuid7;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
@@ -514,6 +523,44 @@ class ApiViewFactoryTest {
                 .filteredOn(e -> e.state().equals("OPEN"))
                 .extracting(LossLedgerView.Entry::resolution)
                 .containsExactly("ABORTED");
+    }
+
+    @Test
+    void aContinuousJobWhoseCheckpointIsListedIsMerged() {
+        TestCluster lost = TestCluster.create();
+        JobRecord seen = follow(lost, 1);
+        TestCluster active = lost.failover(DR);
+        JobRecord unseen = follow(lost, 2);
+        follow(lost, 3);
+        active.handOver("l1", lost);
+        for (JobRecord job : List.of(seen, unseen)) {
+            CatalogRecord row = JobPlanner.catalogRow(lost.lookup(), job, 1000, Map.of());
+            PieceHeader some = RealSites.piece(job.id(), row).header();
+            CatalogRecord checkpoint = row.withPiece(
+                    Continuous.checkpointId(row.piece(), some.root().toString()));
+            CatalogRow listed = Checkpoints.row(new PieceHeader(
+                    checkpoint,
+                    job.id(),
+                    false,
+                    some.domain(),
+                    some.chunking(),
+                    some.root(),
+                    some.keyEpoch(),
+                    some.recovery(),
+                    some.rootKey()));
+            active.apply(new StateCommand.PieceRecovered(
+                    Checkpoints.jobOf(active.state(), listed).orElseThrow(), TestCluster.LOCAL_LINEAGE));
+        }
+
+        assertThat(ledger(active).entries())
+                .extracting(LossLedgerView.Entry::resolution)
+                .containsExactly("MERGED", "MERGED", "ABORTED");
+    }
+
+    private static JobRecord follow(TestCluster cluster, int number) {
+        UUID id = Uuid7.of(cluster.now() / 1000, number, number);
+        Job job = ContinuousPlanner.job(cluster.lookup(), cluster.lookup().client("crit"), "/data", id);
+        return cluster.open(job, "backup", TestCluster.CRIT, Continuous.LEVEL);
     }
 
     /** A planned change of the active site needs both sites, so the lost one is back. */

@@ -16,6 +16,7 @@ import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Protection;
 import io.holdfast.node.api.RpoAtRisk;
 import io.holdfast.node.api.SuspendedView;
+import io.holdfast.node.jobs.ClusterHistory;
 import io.holdfast.node.jobs.JobDrainPlanner;
 import io.holdfast.node.jobs.JobMachine;
 import io.holdfast.node.jobs.JobPlanner;
@@ -60,6 +61,8 @@ import org.slf4j.LoggerFactory;
 /** Builds the API's views from the cluster state and this node's observations. Pure. */
 public final class ApiViewFactory {
     private static final Logger LOG = LoggerFactory.getLogger(ApiViewFactory.class);
+
+    private static final String ADOPTED_NOTE = "was a continuous job; what it had stored is listed as a backup";
 
     private ApiViewFactory() {}
 
@@ -468,7 +471,8 @@ public final class ApiViewFactory {
     private static LossLedgerView.Entry lossEntry(
             ClusterState state, JobRecord job, JobState atFork, boolean siteIsBack) {
         boolean open = atFork == JobState.OPEN;
-        String resolution = job.recovered() || job.isProtected()
+        boolean isAdopted = ClusterHistory.isAdopted(state, job.client(), job.id());
+        String resolution = job.recovered() || job.isProtected() || (siteIsBack && isAdopted)
                 ? "MERGED"
                 : siteIsBack && (job.state() == JobState.CANCELLED || job.state() == JobState.FAILED)
                         ? "ABORTED"
@@ -483,9 +487,11 @@ public final class ApiViewFactory {
                 job.endedMicros() == 0 ? null : Moment.of(job.endedMicros()),
                 job.totals().sourceBytes(),
                 resolution,
-                open
-                        ? "was running when the site was lost; no outcome was seen here"
-                        : "was acknowledged at the lost site and may be incomplete here");
+                isAdopted
+                        ? ADOPTED_NOTE
+                        : open
+                                ? "was running when the site was lost; no outcome was seen here"
+                                : "was acknowledged at the lost site and may be incomplete here");
     }
 
     private static LossLedgerView.Entry unseenEntry(ClusterState state, JobRecord job) {
@@ -504,6 +510,7 @@ public final class ApiViewFactory {
 
     /** Builds the ledger entry of a job that appears only in the returned site's report. */
     private static LossLedgerView.Entry unseenEntry(ClusterState state, DivergentJob job) {
+        boolean isAdopted = ClusterHistory.isAdopted(state, job.client(), job.job());
         return new LossLedgerView.Entry(
                 job.job(),
                 job.client(),
@@ -515,12 +522,12 @@ public final class ApiViewFactory {
                 0,
                 switch (job.fate()) {
                     case RECOVERED -> null;
-                    case ABORTED, HISTORY -> "ABORTED";
+                    case ABORTED, HISTORY -> isAdopted ? "MERGED" : "ABORTED";
                     case CORRUPTION -> "LOST";
                 },
                 switch (job.fate()) {
                     case RECOVERED -> "was acknowledged at the lost site; its data is being replicated";
-                    case ABORTED -> "was running at the lost site; run it again";
+                    case ABORTED -> isAdopted ? ADOPTED_NOTE : "was running at the lost site; run it again";
                     case HISTORY -> "ended there as " + job.state() + ": " + job.message();
                     case CORRUPTION -> "the two sites have different backups for it: verify both";
                 });

@@ -11,6 +11,7 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.ClientResource;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.WalSource;
@@ -80,6 +81,18 @@ public record ClusterHistory(
     /** Whether a job is the continuous one of a client's source, such as {@code pgbase://main}. */
     public static boolean follows(JobRecord job, String source) {
         return job.isContinuous() && sourceOf(job).equals(source);
+    }
+
+    /** Whether a checkpoint of an interrupted continuous job has become a backup. That has a job of its own. */
+    public static boolean isAdopted(ClusterState state, UUID client, UUID job) {
+        return job.version() == 7
+                && state.jobsOf(client).stream()
+                        .filter(other -> other.recovered() && other.isContinuous())
+                        .flatMap(other -> other.row().stream())
+                        .anyMatch(row -> row.piece()
+                                .equals(Continuous.checkpointId(
+                                        JobPlanner.pieceIdFor(job),
+                                        row.optional().getOrDefault("root", ""))));
     }
 
     /** The client's source that a continuous job follows. */
