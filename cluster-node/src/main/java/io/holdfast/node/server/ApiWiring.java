@@ -116,7 +116,8 @@ final class ApiWiring {
                 router, stateStore, core.peerMonitor, controller, services.survivors, core.mbrFile::current, clock));
         apis.add(services.fileSearch);
         apis.add(services.plans);
-        apis.add(new RestorePointService(router::queries, pieces, jobs.continuous::status, clock));
+        apis.add(new RestorePointService(
+                router::queries, pieces::listPieces, pieces::ls, jobs.continuous::status, clock));
         apis.add(new UndoService(jobService, pieces));
         apis.add(new BrowseService(router::queries, router, core.rpcClients, pieces));
         apis.add(new ImportService(router::queries, jobService, jobs.runner, certificates, clock));

@@ -3,6 +3,8 @@ package io.holdfast.node.service.backups;
 import io.holdfast.node.api.BackupPages;
 import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.ClientView;
+import io.holdfast.node.api.EntryView;
+import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.Requests.PieceFilter;
 import io.holdfast.node.api.RestorePointApi;
 import io.holdfast.node.api.resolve.RestorePointResolver;
@@ -21,7 +23,8 @@ import java.util.function.Supplier;
 /** Serves the {@link RestorePointResolver} with this node's catalogs and cluster state. Thread-safe; blocks. */
 public record RestorePointService(
         Supplier<StateQueries> queries,
-        PieceService pieces,
+        Function<PieceFilter, CatalogApi.PieceList> listPieces,
+        Function<Requests.Listing, List<EntryView>> ls,
         Function<Client, List<ClientView.Wal>> continuousStatus,
         InstantSource clock)
         implements RestorePointApi {
@@ -33,16 +36,14 @@ public record RestorePointService(
         Set<String> notes = new LinkedHashSet<>();
         List<StoredBackup> backups = BackupPages.from(
                         new PieceFilter(client.id().toString(), PieceFilter.MOST), page -> {
-                            CatalogApi.PieceList list = pieces.listPieces(page);
+                            CatalogApi.PieceList list = listPieces.apply(page);
                             list.silent().forEach(catalog -> notes.add(catalog.message()));
                             return list.pieces();
                         })
                 .map(StoredBackup::of)
                 .toList();
         Resolution answer = RestorePointResolver.resolve(
-                new ClusterHistory(current.state(), client.id(), backups::stream, pieces::ls, status),
-                wish,
-                Micros.now(clock));
+                new ClusterHistory(current.state(), client.id(), backups::stream, ls, status), wish, Micros.now(clock));
         notes.addAll(answer.notes());
         return new Resolution(
                 answer.backup(), answer.until(), answer.refusal(), List.copyOf(notes), answer.pendingWal());
