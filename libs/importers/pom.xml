@@ -12,6 +12,7 @@
 
   <dependencies>
     <dependency><groupId>io.holdfast</groupId><artifactId>chunk-store</artifactId></dependency>
+    <dependency><groupId>io.holdfast</groupId><artifactId>common</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>method-api</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>methods</artifactId></dependency>
     <dependency><groupId>io.holdfast</groupId><artifactId>standard</artifactId></dependency>

@@ -1,6 +1,5 @@
 package io.holdfast.reader;
 
-import io.holdfast.agent.files.PathBytes;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.tree.FileContent;
 import io.holdfast.agent.tree.TreeDiff;
@@ -8,6 +7,7 @@ import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.common.ErrorText;
+import io.holdfast.common.PathBytes;
 import io.holdfast.common.PathEscaper;
 import java.io.IOException;
 import java.util.Objects;

@@ -1,7 +1,6 @@
 package io.holdfast.importers;
 
 import com.google.common.base.Splitter;
-import io.holdfast.agent.files.PathBytes;
 import io.holdfast.agent.piece.ChunkList;
 import io.holdfast.agent.piece.HeapGuard;
 import io.holdfast.agent.piece.JobFailed;
@@ -10,6 +9,7 @@ import io.holdfast.agent.piece.PieceWriter;
 import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Timestamp;
+import io.holdfast.common.PathBytes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;

@@ -1,7 +1,6 @@
 package io.holdfast.agent.rescue;
 
 import io.holdfast.agent.files.MountTable;
-import io.holdfast.agent.files.PathBytes;
 import io.holdfast.agent.method.Method;
 import io.holdfast.agent.method.OmissionReportingRestore;
 import io.holdfast.agent.piece.JobFailed;
@@ -13,6 +12,7 @@ import io.holdfast.agent.proto.v1.RestoreOrder;
 import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.common.ErrorText;
+import io.holdfast.common.PathBytes;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.RestoreSpec.Flag;

@@ -3,7 +3,6 @@ package io.holdfast.agent.service;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
-import io.holdfast.agent.files.PathBytes;
 import io.holdfast.agent.orders.DownloadPermit;
 import io.holdfast.agent.piece.HeapGuard;
 import io.holdfast.agent.piece.JobFailed;
@@ -15,6 +14,7 @@ import io.holdfast.agent.tree.TextNames;
 import io.holdfast.agent.tree.TreeDiff;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.StoreException;
+import io.holdfast.common.PathBytes;
 import io.holdfast.common.PathEscaper;
 import java.io.BufferedOutputStream;
 import java.io.IOException;

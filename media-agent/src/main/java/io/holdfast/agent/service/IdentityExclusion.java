@@ -1,7 +1,7 @@
 package io.holdfast.agent.service;
 
-import io.holdfast.agent.files.PathBytes;
 import io.holdfast.agent.proto.v1.BackupOrder;
+import io.holdfast.common.PathBytes;
 import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Source;

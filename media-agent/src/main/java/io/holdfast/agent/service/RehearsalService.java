@@ -26,6 +26,7 @@ import io.holdfast.agent.proto.v1.SampleReply;
 import io.holdfast.agent.proto.v1.Told;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
+import io.holdfast.common.PathBytes;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Identifier;
@@ -238,7 +239,7 @@ public final class RehearsalService extends RehearsalGrpc.RehearsalImplBase {
                         id,
                         WireCodec.uuid(order.getPiece(), "backup id"),
                         header,
-                        io.holdfast.agent.files.PathBytes.of(folder.toAbsolutePath()),
+                        PathBytes.of(folder.toAbsolutePath()),
                         List.of(),
                         Overwrite.REFUSE,
                         options.workers());

@@ -8,6 +8,7 @@ import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.tree.FileContent;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.common.PathBytes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.RandomAccessFile;

@@ -7,6 +7,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import io.holdfast.agent.proto.v1.ChangeCounts;
 import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestWriter;
+import io.holdfast.common.PathBytes;
 import io.holdfast.standard.Chunking;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -13,6 +13,7 @@ import io.holdfast.agent.service.AgentFixture;
 import io.holdfast.agent.service.TestTree;
 import io.holdfast.agent.service.TreeDigest;
 import io.holdfast.chunk.memory.MemoryChunkStore;
+import io.holdfast.common.PathBytes;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;

@@ -11,6 +11,7 @@ import io.holdfast.agent.tree.ChangeCounter;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.folder.FolderChunkStore;
+import io.holdfast.common.PathBytes;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
 import io.holdfast.standard.Overwrite;

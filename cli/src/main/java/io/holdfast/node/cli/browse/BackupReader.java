@@ -1,6 +1,5 @@
 package io.holdfast.node.cli.browse;
 
-import io.holdfast.agent.files.PathBytes;
 import io.holdfast.agent.files.PieceListingJob;
 import io.holdfast.agent.piece.FrameSource;
 import io.holdfast.agent.piece.PieceKey;
@@ -13,6 +12,7 @@ import io.holdfast.chunk.RecoveryKey;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.WrongKey;
 import io.holdfast.chunk.WrongPassphrase;
+import io.holdfast.common.PathBytes;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.EntryView;
 import io.holdfast.node.api.PieceView;

@@ -1,10 +1,10 @@
 package io.holdfast.node.cli.browse;
 
-import io.holdfast.agent.files.PathBytes;
 import io.holdfast.agent.files.RestoreJob;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.proto.v1.LogLine;
+import io.holdfast.common.PathBytes;
 import io.holdfast.node.api.Counts;
 import io.holdfast.node.cli.jobs.RestoreCommand;
 import io.holdfast.node.cli.selection.BackupSelection;

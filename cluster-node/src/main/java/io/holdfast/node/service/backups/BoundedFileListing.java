@@ -1,9 +1,9 @@
 package io.holdfast.node.service.backups;
 
 import com.google.common.primitives.Bytes;
-import io.holdfast.agent.files.PathBytes;
 import io.holdfast.agent.files.PieceListingJob;
 import io.holdfast.agent.proto.v1.ListEntry;
+import io.holdfast.common.PathBytes;
 import io.holdfast.node.api.EntryView;
 import io.holdfast.node.jobs.AgentReportTruncator;
 import java.nio.charset.StandardCharsets;

@@ -10,6 +10,7 @@ import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Reference;
+import io.holdfast.common.PathBytes;
 import io.holdfast.common.TempFileFolder;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;

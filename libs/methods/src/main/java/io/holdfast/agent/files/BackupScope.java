@@ -5,6 +5,7 @@ import io.holdfast.chunk.Exclusions;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Omission;
 import io.holdfast.chunk.RootNotes;
+import io.holdfast.common.PathBytes;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;

@@ -15,6 +15,7 @@ import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.ManifestWriter;
 import io.holdfast.chunk.Reference;
+import io.holdfast.common.PathBytes;
 import io.holdfast.common.TempFileFolder;
 import java.io.IOException;
 import java.nio.file.FileSystemException;

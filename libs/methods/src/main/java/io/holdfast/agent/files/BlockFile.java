@@ -4,6 +4,7 @@ import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.stream.BlockSink;
 import io.holdfast.agent.stream.BlockSource;
 import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.common.PathBytes;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;

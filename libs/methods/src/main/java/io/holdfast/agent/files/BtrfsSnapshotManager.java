@@ -1,6 +1,7 @@
 package io.holdfast.agent.files;
 
 import io.holdfast.common.DurableFile;
+import io.holdfast.common.PathBytes;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.common.ErrorText;
+import io.holdfast.common.PathBytes;
 import io.holdfast.common.Retry;
 import java.io.IOException;
 import java.nio.file.Files;

@@ -3,6 +3,7 @@ package io.holdfast.agent.files;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.common.PathBytes;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Overwrite;
 import java.io.IOException;

@@ -9,6 +9,7 @@ import io.holdfast.agent.tree.TreeDiff;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.PieceHeader;
+import io.holdfast.common.PathBytes;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
 import java.io.IOException;

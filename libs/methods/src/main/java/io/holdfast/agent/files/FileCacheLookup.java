@@ -3,6 +3,7 @@ package io.holdfast.agent.files;
 import io.holdfast.agent.piece.JobStorage;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
+import io.holdfast.common.PathBytes;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;

@@ -7,6 +7,7 @@ import io.holdfast.agent.piece.PieceWriter;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Reference;
+import io.holdfast.common.PathBytes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;

@@ -8,6 +8,7 @@ import io.holdfast.chunk.FrameDecoder.Plain;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.StoreException;
+import io.holdfast.common.PathBytes;
 import io.holdfast.standard.Overwrite;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -5,6 +5,7 @@ import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Timestamp;
 import io.holdfast.common.ErrorText;
+import io.holdfast.common.PathBytes;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;

@@ -1,5 +1,6 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.common.PathBytes;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -3,6 +3,7 @@ package io.holdfast.agent.files;
 import io.holdfast.agent.piece.ChunkList;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.common.PathBytes;
 import java.util.Map;
 import java.util.function.LongUnaryOperator;
 

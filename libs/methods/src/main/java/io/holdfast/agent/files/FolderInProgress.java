@@ -9,6 +9,7 @@ import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.ManifestWriter;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.Timestamp;
+import io.holdfast.common.PathBytes;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;

@@ -2,6 +2,7 @@ package io.holdfast.agent.files;
 
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.common.PathBytes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,6 +4,7 @@ import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.ExternalProgram;
 import io.holdfast.common.DurableFile;
+import io.holdfast.common.PathBytes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,5 +1,6 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.common.PathBytes;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentSkipListSet;

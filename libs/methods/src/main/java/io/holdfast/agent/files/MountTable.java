@@ -1,5 +1,6 @@
 package io.holdfast.agent.files;
 
+import io.holdfast.common.PathBytes;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;

@@ -2,6 +2,7 @@ package io.holdfast.agent.files;
 
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.ManifestEntry.Hole;
+import io.holdfast.common.PathBytes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.FileSystemException;

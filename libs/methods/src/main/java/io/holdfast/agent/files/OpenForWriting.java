@@ -3,6 +3,7 @@ package io.holdfast.agent.files;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.common.PathBytes;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.DirectoryIteratorException;

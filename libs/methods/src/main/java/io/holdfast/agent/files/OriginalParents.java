@@ -2,6 +2,7 @@ package io.holdfast.agent.files;
 
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.common.PathBytes;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;

@@ -12,6 +12,7 @@ import io.holdfast.agent.proto.v1.ListEntry;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.ManifestReader;
+import io.holdfast.common.PathBytes;
 import io.holdfast.common.PathEscaper;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -7,6 +7,7 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import com.google.common.primitives.Bytes;
 import io.holdfast.chunk.Timestamp;
+import io.holdfast.common.PathBytes;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;

@@ -2,6 +2,7 @@ package io.holdfast.agent.files;
 
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.common.PathBytes;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

@@ -7,6 +7,7 @@ import io.holdfast.agent.piece.PieceKey;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.ManifestReader;
+import io.holdfast.common.PathBytes;
 import io.holdfast.standard.Overwrite;
 import java.io.IOException;
 import java.io.UncheckedIOException;

@@ -3,6 +3,7 @@ package io.holdfast.agent.files;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.common.PathBytes;
 import io.holdfast.common.PathEscaper;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;

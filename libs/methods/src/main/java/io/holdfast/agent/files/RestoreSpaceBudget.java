@@ -1,6 +1,7 @@
 package io.holdfast.agent.files;
 
 import io.holdfast.agent.piece.JobMonitor;
+import io.holdfast.common.PathBytes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

@@ -5,6 +5,7 @@ import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.ManifestReader;
+import io.holdfast.common.PathBytes;
 import io.holdfast.standard.Overwrite;
 import java.io.IOException;
 import java.io.UncheckedIOException;

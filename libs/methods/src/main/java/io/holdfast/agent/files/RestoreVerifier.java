@@ -14,6 +14,7 @@ import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.ManifestReader;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.StoreException;
+import io.holdfast.common.PathBytes;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;

@@ -3,6 +3,7 @@ package io.holdfast.agent.files;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.stream.UndoFolder;
 import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.common.PathBytes;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 

@@ -4,6 +4,7 @@ import com.google.common.primitives.Bytes;
 import io.holdfast.agent.files.FileScanner.Stat;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.common.PathBytes;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -1,6 +1,7 @@
 package io.holdfast.agent.files;
 
 import io.holdfast.agent.piece.JobFailed;
+import io.holdfast.common.PathBytes;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;

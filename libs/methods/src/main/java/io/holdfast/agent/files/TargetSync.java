@@ -7,6 +7,7 @@ import io.holdfast.agent.proto.v1.RestoreOrder;
 import io.holdfast.agent.stream.WarmCopy;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.Timestamp;
+import io.holdfast.common.PathBytes;
 import io.holdfast.standard.Overwrite;
 import java.io.IOException;
 import java.nio.file.Path;

@@ -5,6 +5,7 @@ import com.google.common.collect.PeekingIterator;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.common.PathBytes;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -6,6 +6,7 @@ import com.google.common.collect.PeekingIterator;
 import io.holdfast.agent.piece.ChangeTally;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ManifestEntry;
+import io.holdfast.common.PathBytes;
 import java.io.BufferedOutputStream;
 import java.io.Closeable;
 import java.io.FileOutputStream;

@@ -11,7 +11,7 @@
  * <p>{@link io.holdfast.agent.files.SnapshotMethod} makes the same backup from snapshots of btrfs: {@code SnapshotViewBuilder}
  * takes them, a {@code SnapshotView} leads the walk through them, and {@code BtrfsSnapshotManager} tracks and removes them.
  *
- * <p>Names are bytes here, as in the file system. {@link io.holdfast.agent.files.PathBytes} carries
+ * <p>Names are bytes here, as in the file system. {@link io.holdfast.common.PathBytes} carries
  * them through {@code java.nio.file}, and {@code Posix} holds the few system calls that the JDK
  * lacks. Linux only.
  */

@@ -2,13 +2,13 @@ package io.holdfast.agent.tree;
 
 import com.google.common.collect.Iterators;
 import com.google.common.collect.PeekingIterator;
-import com.google.common.primitives.Bytes;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.ManifestReader;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.StoreException;
+import io.holdfast.common.PathBytes;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -172,8 +172,7 @@ public final class TreeDiff {
             if (either == null) {
                 levels.pop();
             } else {
-                byte[] slash = level.path().length == 0 ? new byte[0] : new byte[] {'/'};
-                visit(Bytes.concat(level.path(), slash, either.name()), oldEntry, newEntry);
+                visit(PathBytes.join(level.path(), either.name()), oldEntry, newEntry);
             }
         }
     }

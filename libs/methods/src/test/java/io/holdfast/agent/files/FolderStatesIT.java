@@ -15,6 +15,7 @@ import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.service.TreeDigest;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.PieceHeader;
+import io.holdfast.common.PathBytes;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Coverage;

@@ -7,6 +7,7 @@ import com.google.common.collect.Lists;
 import io.holdfast.agent.piece.ScratchFile;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ManifestWriter;
+import io.holdfast.common.PathBytes;
 import io.holdfast.common.TempFileFolder;
 import io.holdfast.standard.Overwrite;
 import java.io.IOException;

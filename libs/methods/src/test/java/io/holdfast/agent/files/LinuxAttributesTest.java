@@ -10,6 +10,7 @@ import io.holdfast.agent.service.TestTree;
 import io.holdfast.agent.service.TreeDigest;
 import io.holdfast.chunk.FileAttributes;
 import io.holdfast.chunk.Timestamp;
+import io.holdfast.common.PathBytes;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;

@@ -3,6 +3,7 @@ package io.holdfast.agent.files;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.holdfast.common.PathBytes;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;

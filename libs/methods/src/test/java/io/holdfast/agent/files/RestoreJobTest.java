@@ -24,6 +24,7 @@ import io.holdfast.chunk.Timestamp;
 import io.holdfast.chunk.proto.v2.Directory;
 import io.holdfast.chunk.proto.v2.Entry;
 import io.holdfast.chunk.proto.v2.Node;
+import io.holdfast.common.PathBytes;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
 import io.holdfast.standard.Identifier;

@@ -10,6 +10,7 @@ import io.holdfast.agent.proto.v1.Grant;
 import io.holdfast.agent.proto.v1.Outcome;
 import io.holdfast.agent.proto.v1.RestoreOrder;
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.common.PathBytes;
 import io.holdfast.standard.Identifier;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.holdfast.agent.service;
 
-import io.holdfast.agent.files.PathBytes;
+import io.holdfast.common.PathBytes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,5 @@
-package io.holdfast.agent.files;
+package io.holdfast.common;
 
-import io.holdfast.common.PathEscaper;
 import java.io.ByteArrayOutputStream;
 import java.net.URI;
 import java.nio.charset.StandardCharsets;

@@ -1,8 +1,7 @@
-package io.holdfast.agent.files;
+package io.holdfast.common;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.holdfast.common.PathEscaper;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
