@@ -5,14 +5,14 @@ groups:
   - name: holdfast
     rules:
       - alert: HoldfastNeedsSomebodyNow
-        expr: max by (cluster, kind, subject) (holdfast_needs_somebody{kind!~"agent-silent|alert-fails|approval|certificate|clock|console|deletion-fails|deletion-waits|disk|empty-backup|flood|future-backup|group-incomplete|incomplete-backup|index|no-alert|no-answer|not-certified|not-pushed|not-theirs|orphaned|owner-asks|plan-test|portal-ends|rehearsal-due|returned|row-set-aside|rto|site-leaves|suspended|test-due|vanished|warm-stopped"})
+        expr: max by (cluster, kind, subject) (holdfast_needs_somebody{kind!~"agent-silent|alert-fails|approval|certificate|clock|console|deletion-fails|deletion-waits|disk|empty-backup|few-copies|flood|future-backup|group-incomplete|incomplete-backup|index|no-alert|no-answer|not-certified|not-pushed|not-theirs|orphaned|owner-asks|plan-test|portal-ends|rehearsal-due|returned|row-set-aside|rto|site-leaves|suspended|test-due|vanished|vault-behind|warm-stopped"})
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.kind }}: {{ $labels.subject }}'
           next: holdfast status
       - alert: HoldfastNeedsSomebody
-        expr: max by (cluster, kind, subject) (holdfast_needs_somebody{kind=~"agent-silent|alert-fails|approval|certificate|clock|console|deletion-fails|deletion-waits|disk|empty-backup|flood|future-backup|group-incomplete|incomplete-backup|index|no-alert|no-answer|not-certified|not-pushed|not-theirs|orphaned|owner-asks|plan-test|portal-ends|rehearsal-due|returned|row-set-aside|rto|site-leaves|suspended|test-due|vanished|warm-stopped"})
+        expr: max by (cluster, kind, subject) (holdfast_needs_somebody{kind=~"agent-silent|alert-fails|approval|certificate|clock|console|deletion-fails|deletion-waits|disk|empty-backup|few-copies|flood|future-backup|group-incomplete|incomplete-backup|index|no-alert|no-answer|not-certified|not-pushed|not-theirs|orphaned|owner-asks|plan-test|portal-ends|rehearsal-due|returned|row-set-aside|rto|site-leaves|suspended|test-due|vanished|vault-behind|warm-stopped"})
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -12,7 +12,7 @@
     <label><input type="checkbox" name="${input.key()}" value="true" checked="${field.value().equals("true")}" aria-describedby="${help}"> ${input.label()}</label>
   @else
     <div class="row apart"><label class="label" for="${id}">${input.label()}</label>@if(input.required())<span class="note" aria-hidden="true">required</span>@endif</div>
-    @if(input.form() == FormField.Form.SECRET)
+    @if(input.form() == FormField.Form.SECRET && !input.isKeyFile())
       <input type="password" id="${id}" name="${input.key()}" required="${input.required()}" autocomplete="new-password" aria-describedby="${help}">
     @elseif(field.isDropdown())
       <select id="${id}" name="${input.key()}" required="${input.required()}" aria-describedby="${help}">
@@ -27,7 +27,7 @@
     @endif
   @endif
   <div class="note" id="${help}">${input.help()}
-    @if(input.form() == FormField.Form.FILE) Paste its content here.@endif
+    @if(input.form() == FormField.Form.FILE || input.isKeyFile()) Paste its content here.@endif
     @if(input.isPassphrase())@template.kit.passphrase(visit)@endif
   </div>
 </div>

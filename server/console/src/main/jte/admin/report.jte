@@ -58,6 +58,13 @@
         @for(var store : cluster.stores())<tr><td>${store.site()} <span class="soft p2">${store.endpoint()}</span></td><td class="num">${store.usedBytes() < 0 ? "unknown" : Sizes.of(store.usedBytes())}</td><td class="num p2">${store.freeBytes() < 0 ? "unknown" : Sizes.of(store.freeBytes())}</td><td>${store.sentence()}</td></tr>@endfor
       </tbody></table>
     </section>
+    @if(!cluster.vaults().isEmpty())
+      <section class="block" aria-labelledby="h-vaults"><header><h2 id="h-vaults">Vaults</h2></header>
+        <table><thead><tr><th>Vault</th><th>State</th></tr></thead><tbody>
+          @for(var vault : cluster.vaults())<tr><td>${vault.name()}</td><td>${AdminReportText.vault(report, vault)}</td></tr>@endfor
+        </tbody></table>
+      </section>
+    @endif
   @endif
   @if(parts.size() > 1)
     <section class="block" aria-labelledby="h-parts"><header><h2 id="h-parts">By ${model.isGroupedByMonth() ? "month" : "day"}</h2><span class="soft">UTC</span></header>

@@ -65,7 +65,8 @@
               <small class="${point.facts().label().isWarning() ? "bad" : "soft"}">${point.facts().labelWords()}<span class="soft path"> · ${point.facts().machineName()}</span></small>
               <small class="soft">${model.changeSummary(point)}</small></td>
             <td class="p3">${point.type().replace("files/", "")}</td><td class="num p2">${Sizes.of(point.sizeBytes())}</td>
-            <td>@template.kit.badge(point.facts().isGone() ? "bad" : model.isAtBothSites(point) ? "good" : "warn", model.locationLabel(point))</td>
+            <td>@template.kit.badge(point.facts().isGone() ? "bad" : model.isAtBothSites(point) ? "good" : "warn", model.locationLabel(point))
+              @if(!model.vaultsLabel(point).isEmpty())<small>${model.vaultsLabel(point)}</small>@endif</td>
             <td class="p2">${model.expiryLabel(point)}</td>
             <td class="num">@if(restores && !point.facts().isGone())<a href="${PageLinks.to("/restore", "client", name, "piece", point.piece())}">Restore<span class="sr"> ${PageFormat.timestamp(point.backupTime())}</span></a>@endif
               @if(visit.rights().may(Permission.HOLD, model.resource()))<small><a href="${PageLinks.to("/do/mark", "0", point.piece(), "back", here)}">Mark<span class="sr"> ${PageFormat.timestamp(point.backupTime())}</span></a></small>@endif</td></tr>

@@ -41,6 +41,24 @@
       @if(admin)<a href="/do/device/add?back=/storage">Add one …</a>@endif</p>
   @endif
 </section>
+<section class="block" id="vaults" data-live aria-labelledby="vaults-title">
+  <header><h2 id="vaults-title">Vaults</h2><span class="soft">further copies, outside both sites</span>@if(admin)<a href="/do/vault/add?back=/storage">Add a vault …</a>@endif</header>
+  @if(model.vaults().isEmpty())<p>None.</p>
+  @else
+    <table>
+      <thead><tr><th>Vault</th><th>State</th><th class="p2">Keeps</th><th class="p3">Found intact</th>@if(maintains)<th><span class="sr">Actions</span></th>@endif</tr></thead>
+      <tbody>@for(var vault : model.vaults())
+        <tr><td><a href="${PageLinks.to(admin ? "/do/vault/set" : "/do/vault/show", "0", vault.name(), "back", "/storage")}">${vault.name()}</a><small>${vault.location()}, ${VaultText.lock(vault)}</small></td>
+          <td>@template.kit.badge(model.tone(vault), VaultText.progress(vault, visit.now()))
+            @if(vault.waiting() > 0)<small>${PageFormat.count(vault.waiting(), "backup")} to copy</small>@endif</td>
+          <td class="p2">${vault.keep()}<small>${vault.groups().isEmpty() ? "all groups" : String.join(", ", vault.groups())}</small></td>
+          <td class="p3">@if(vault.lastChecked().isPresent())@template.kit.time(visit, vault.lastChecked().get())@else<span class="soft">unknown</span>@endif</td>
+          @if(maintains)<td class="num"><a class="btn" href="${PageLinks.to("/do/vault/check", "0", vault.name(), "back", "/storage")}">Check …</a>
+            @if(admin && vault.removable())<a class="btn" href="${PageLinks.to("/do/vault/prepare", "0", vault.name(), "back", "/storage")}">Prepare a disk …</a>@endif</td>@endif</tr>
+      @endfor</tbody>
+    </table>
+  @endif
+</section>
 <div class="cols">
   <section class="block" id="biggest" data-live aria-labelledby="biggest-title">
     <header><h2 id="biggest-title">Usage by client</h2><a href="/clients">All clients</a></header>

@@ -22,6 +22,7 @@ import java.util.UUID;
  * <tr><td>{@code rto}</td><td>the same</td><td>absent: none</td></tr>
  * <tr><td>{@code maxShrink}</td><td>percent, 1 to 100</td><td>absent: 50</td></tr>
  * <tr><td>{@code quota}</td><td>a size such as {@code 500GB}, or {@code none}</td><td>absent: none</td></tr>
+ * <tr><td>{@code copies}</td><td>1 to 9</td><td>absent: any number</td></tr>
  * <tr><td>{@code greenAt}</td><td>{@code local}, {@code dr-log} or {@code dr-data}</td><td>required</td></tr>
  * </table>
  *
@@ -42,6 +43,7 @@ import java.util.UUID;
  * @param lockUntilExpiry whether each piece is locked for as long as {@code retention} is known to keep it. {@code lock} is then
  *     the duration in {@code retention}, which every piece gets; those that a count keeps get more
  * @param criticalRpo the objective of critical clients, if there is no {@code rpo}
+ * @param copies how many sites and vaults should have each backup; fewer need attention
  */
 public record PolicyResource(
         String name,
@@ -55,7 +57,8 @@ public record PolicyResource(
         int maxShrink,
         Optional<Long> quota,
         boolean lockUntilExpiry,
-        Optional<Duration> criticalRpo) {
+        Optional<Duration> criticalRpo,
+        Optional<Integer> copies) {
     /** The default {@link #maxShrink}, in percent. */
     public static final int USUAL_SHRINK = 50;
 
@@ -82,6 +85,7 @@ public record PolicyResource(
     public static final String RPO = "rpo";
     public static final String CRITICAL_RPO = "criticalRpo";
     public static final String RTO = "rto";
+    public static final String COPIES = "copies";
 
     /** More frequent backups would overload a client. */
     private static final Duration MIN_RPO = Duration.ofMinutes(5);
@@ -178,6 +182,7 @@ public record PolicyResource(
                 USUAL_SHRINK,
                 Optional.empty(),
                 false,
+                Optional.empty(),
                 Optional.empty());
     }
 
@@ -266,7 +271,8 @@ public record PolicyResource(
                         .orElse(USUAL_SHRINK),
                 parseQuota(info),
                 untilExpiry,
-                info.optional(CRITICAL_RPO).map(text -> info.parse(CRITICAL_RPO, text, TimeSpan::parse)));
+                info.optional(CRITICAL_RPO).map(text -> info.parse(CRITICAL_RPO, text, TimeSpan::parse)),
+                info.optional(COPIES).map(text -> info.parse(COPIES, text, PolicyResource::parseCopies)));
     }
 
     static Optional<Long> parseQuota(ResourceInfo info) {
@@ -284,6 +290,14 @@ public record PolicyResource(
 
     static String formatQuota(long bytes) {
         return bytes == NO_QUOTA ? NO_QUOTA_TEXT : ByteSize.of(bytes);
+    }
+
+    private static int parseCopies(String text) {
+        String number = ParserSupport.trim(text);
+        if (!number.matches("[1-9]")) {
+            throw new FormatException("number of copies", text, "1 to 9");
+        }
+        return Integer.parseInt(number);
     }
 
     private static int parsePercent(String text) {
@@ -306,6 +320,7 @@ public record PolicyResource(
         criticalRpo.ifPresent(time -> info.put(CRITICAL_RPO, TimeSpan.of(time)));
         rto.ifPresent(time -> info.put(RTO, TimeSpan.of(time)));
         quota.ifPresent(bytes -> info.put(QUOTA, formatQuota(bytes)));
+        copies.ifPresent(number -> info.put(COPIES, number.toString()));
         if (maxShrink != USUAL_SHRINK) {
             info.put(MAX_SHRINK_KEY, Integer.toString(maxShrink));
         }

@@ -59,6 +59,7 @@ public final class ResourceFields {
                             PolicyResource.CRITICAL_RPO,
                             "rto",
                             "maxShrink",
+                            PolicyResource.COPIES,
                             PolicyResource.QUOTA)),
             Map.entry(Resource.Type.CATALOG, List.of("address", "combined")),
             Map.entry(Resource.Type.REPLICATION, List.of("localIp", "localPort", "remoteIp", "remotePort")),

@@ -24,8 +24,11 @@ public record VaultResource(
         boolean removable,
         Optional<Long> rate,
         Access access) {
+    /** The one field that the leader writes, and that no file has. */
+    public static final String SEALED_KEY = "sealedKey";
+
     static final List<String> FIELDS =
-            List.of("location", "keep", "groups", "removable", "rate", "endpoint", "region", "ca", "sealedKey");
+            List.of("location", "keep", "groups", "removable", "rate", "endpoint", "region", "ca", SEALED_KEY);
 
     private static final String DEFAULT_KEEP = "P35D";
 
@@ -77,6 +80,12 @@ public record VaultResource(
         return groups.isEmpty() || groups.contains(group);
     }
 
+    /** Whether both are at one place, or one is inside the other. */
+    public boolean overlaps(VaultResource other) {
+        return access.endpoint().equals(other.access.endpoint())
+                && ((location + "/").startsWith(other.location + "/") || other.location.startsWith(location + "/"));
+    }
+
     public static VaultResource of(Resource resource) {
         ResourceInfo info = ResourceInfo.of(resource, Resource.Type.VAULT);
         return new VaultResource(
@@ -94,7 +103,7 @@ public record VaultResource(
                         info.optional("endpoint").orElse(""),
                         info.optional("region").orElse(""),
                         info.optional("ca").orElse(""),
-                        info.optional("sealedKey").orElse("")));
+                        info.optional(SEALED_KEY).orElse("")));
     }
 
     public Resource toResource(UUID id) {
@@ -106,8 +115,8 @@ public record VaultResource(
                 "rate", rate.map(ByteSize::of).orElse(""),
                 "endpoint", access.endpoint(),
                 "region", access.region(),
-                "ca", access.ca(),
-                "sealedKey", access.sealedKey()));
+                "ca", access.ca()));
+        info.put(SEALED_KEY, access.sealedKey());
         info.values().removeIf(String::isEmpty);
         return ResourceInfo.newResource(id, Resource.Type.VAULT, name, info);
     }

@@ -177,6 +177,7 @@ class FormatsTest {
                                 PolicyResource.USUAL_SHRINK,
                                 Optional.empty(),
                                 false,
+                                Optional.empty(),
                                 Optional.empty())
                         .toResource(ID),
                 new CatalogResource("main", Endpoint.parse("10.10.11.44:9873"), true).toResource(ID),

@@ -62,6 +62,7 @@ class ResourceFieldsTest {
                             PolicyResource.USUAL_SHRINK,
                             Optional.empty(),
                             false,
+                            Optional.empty(),
                             Optional.empty())
                     .toResource(ID),
             new CatalogResource("main", Endpoint.parse("10.10.11.44:2"), true).toResource(ID),

@@ -15,7 +15,7 @@ final class HelpCommandListRenderer {
             Retention: policy retention expire hold mark undelete gc
             Disaster recovery: drill rehearse plan rescue switchover auto-failover ack-policy replication link \
             loss-ledger reconcile recover verify-mbr readmit contact
-            Cluster and storage: site node storage device catalog alert export apply upgrade support-bundle
+            Cluster and storage: site node storage device vault catalog alert export apply upgrade support-bundle
             Installation: server agent portal join invitation bootstrap
             Access and security: user operator token sso owner approval audit key certificates
             """;

@@ -69,6 +69,7 @@ import io.holdfast.node.cli.retention.RetentionCommand;
 import io.holdfast.node.cli.retention.UndeleteCommand;
 import io.holdfast.node.cli.spi.CommandProvider;
 import io.holdfast.node.cli.storage.StorageCommand;
+import io.holdfast.node.cli.storage.VaultCommand;
 import io.holdfast.node.cli.storage.VerifyCommand;
 import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.ShortId;
@@ -128,6 +129,7 @@ public final class HoldfastCommand implements Runnable, Terminal.Owner {
             ResourceCommandFactory.Schedules.class,
             ResourceCommandFactory.Devices.class,
             ResourceCommandFactory.Catalogs.class,
+            VaultCommand.class,
             AlertCommand.class,
             ExportCommand.class,
             ApplyCommand.class,

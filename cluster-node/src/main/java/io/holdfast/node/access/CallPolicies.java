@@ -202,6 +202,9 @@ public final class CallPolicies {
                 unaudited(NodeApi::storages, LEADER, clusterWide(VIEW)),
                 audited(NodeApi::storageFailover, LEADER, clusterWide(MOVE)),
                 audited(NodeApi::storageFailback, LEADER, clusterWide(MOVE)),
+                unaudited(NodeApi::vaults, PREFER_LEADER, clusterWide(VIEW)),
+                audited(NodeApi::prepareVault, LEADER, ADMIN),
+                audited(NodeApi::checkVault, LEADER, clusterWide(MAINTAIN)),
 
                 // Sites. A standby serves a failover without a leader.
                 unaudited(NodeApi::failoverPreflight, LOCAL, clusterWide(VIEW)),

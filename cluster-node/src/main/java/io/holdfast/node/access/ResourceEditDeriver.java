@@ -9,6 +9,7 @@ import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.VaultResource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -75,7 +76,7 @@ final class ResourceEditDeriver {
             changedKeys(was, now)
                     .forEach(key -> lines.add(what
                             + key
-                            + (key.startsWith(ScopedViews.SLOT_PREFIX)
+                            + (key.startsWith(ScopedViews.SLOT_PREFIX) || key.equals(VaultResource.SEALED_KEY)
                                     ? " changes"
                                     : " from '%s' to '%s'"
                                             .formatted(was.getOrDefault(key, ""), now.getOrDefault(key, "")))));
@@ -95,12 +96,11 @@ final class ResourceEditDeriver {
         fields.putAll(Map.of(
                 "name",
                 resource.name(),
-                "region",
-                resource.domain(),
                 "category",
                 resource.category(),
                 "catalog",
                 resource.catalog().orElse("")));
+        fields.putIfAbsent("region", resource.domain()); // a vault has its bucket's
         return fields;
     }
 

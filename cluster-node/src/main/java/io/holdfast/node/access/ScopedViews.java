@@ -20,6 +20,7 @@ import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Permission;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Rights;
+import io.holdfast.standard.VaultResource;
 import io.holdfast.transport.tls.PeerIdentity;
 import java.lang.reflect.RecordComponent;
 import java.util.ArrayList;
@@ -73,7 +74,7 @@ final class ScopedViews {
                                         v,
                                         EscrowedClientSecrets.secretFields(resource)
                                                 .keySet()));
-            case VAULT -> whole.filter(_ -> scope.isClusterWide());
+            case VAULT -> whole.filter(_ -> scope.isClusterWide()).map(v -> v.without(VaultResource.SEALED_KEY));
             case ALERT ->
                 whole.filter(_ -> scope.isClusterWide())
                         .map(v -> blank(v, v.optional().keySet()));
@@ -153,6 +154,8 @@ final class ScopedViews {
                         "warm",
                         scope.filter(Objects.requireNonNullElse(all.warm(), List.of()), WarmCopyView::client),
                         "waiting",
+                        NULL_VALUE,
+                        "vaults",
                         NULL_VALUE,
                         "notes",
                         List.of("You are shown the clients of a "

@@ -20,12 +20,14 @@ import io.holdfast.node.api.RehearsalView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.Saved;
+import io.holdfast.node.api.VaultApi;
 import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.Deed;
 import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Resource;
+import io.holdfast.standard.VaultResource;
 import java.lang.reflect.RecordComponent;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -104,6 +106,13 @@ final class AuditDescriptions {
                                 all.put().stream().map(r -> describePut(actor, r, before)),
                                 all.delete().stream().map(id -> describeDelete(actor, id, before)))
                         .toList();
+            case VaultApi.VaultPreparation preparation ->
+                List.of(new Deed(
+                        actor,
+                        CallPolicies.of(call).action(),
+                        formatValue(preparation.vault().name()),
+                        Deed.Result.DONE,
+                        "location: " + formatValue(preparation.vault().info().getOrDefault("location", ""))));
             case null, default -> List.of(describeOther(actor, call, before));
         };
     }
@@ -340,6 +349,8 @@ final class AuditDescriptions {
             hidden.putAll(resource.info());
             hidden.keySet().removeAll(DETAIL_FIELDS);
         }
+        Optional.ofNullable(resource.info().get(VaultResource.SEALED_KEY))
+                .ifPresent(key -> hidden.put(VaultResource.SEALED_KEY, key));
         return hidden;
     }
 

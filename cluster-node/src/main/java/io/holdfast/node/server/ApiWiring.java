@@ -29,6 +29,7 @@ import io.holdfast.node.service.backups.RestorePointService;
 import io.holdfast.node.service.backups.StorageAdminService;
 import io.holdfast.node.service.backups.StoreVerifyService;
 import io.holdfast.node.service.backups.UndoService;
+import io.holdfast.node.service.backups.VaultService;
 import io.holdfast.node.service.enrolment.CertificateManager;
 import io.holdfast.node.service.enrolment.CertificateService;
 import io.holdfast.node.service.enrolment.JoinAdmissionService;
@@ -114,6 +115,7 @@ final class ApiWiring {
         apis.add(new CertificateService(config.node(), router, certificates, status, jobService::newId));
         apis.add(new DrStatusService(
                 router, stateStore, core.peerMonitor, controller, services.survivors, core.mbrFile::current, clock));
+        apis.add(new VaultService(services.vaults, stateStore.versionGuard()));
         apis.add(services.fileSearch);
         apis.add(services.plans);
         apis.add(new RestorePointService(

@@ -33,6 +33,7 @@ import io.holdfast.node.service.search.FileSearchService;
 import io.holdfast.node.service.search.SearchIndexScheduler;
 import io.holdfast.node.service.status.AgentLivenessMonitor;
 import io.holdfast.node.service.status.AlertService;
+import io.holdfast.node.service.status.CopyMonitor;
 import io.holdfast.node.service.status.HealthCollector;
 import io.holdfast.node.service.status.HealthSource;
 import io.holdfast.node.service.status.NodeMetrics;
@@ -40,6 +41,7 @@ import io.holdfast.node.service.status.StatusService;
 import io.holdfast.node.site.SiteStateMachineDriver;
 import io.holdfast.node.site.SurvivorMonitor;
 import io.holdfast.node.state.RaftClusterStateStore;
+import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.WriteAckWaiter;
 import io.holdfast.node.stores.PoolReconciler;
 import io.holdfast.node.stores.StoreGcClients;
@@ -107,7 +109,16 @@ final class ServiceWiring {
         certificates = core.files.certificateManager(
                 jobs.issuer, core.tls, storage.tls, core.revocations, stateStore, controller::role, clock);
         selfReport = new NodeSelfReport(core, storage, alerts, certificates);
+        CopyMonitor copies = new CopyMonitor(
+                core.site,
+                () -> StateQueries.of(stateStore.state()),
+                vaults,
+                core.peerMonitor,
+                controller::isServing,
+                jobs.protectionRecorder::isShownProtected,
+                clock);
         List<HealthSource> health = List.of(
+                copies,
                 () -> jobs.catalogReplicator.facts().stream(),
                 () -> site.gc.facts().stream(),
                 () -> ApprovalGate.healthFacts(stateStore.state(), core.revocations, clock.instant()),
@@ -148,7 +159,8 @@ final class ServiceWiring {
                 core.alarms,
                 clock,
                 certificates::knownCertificates,
-                storage.budgets);
+                storage.budgets,
+                vaults::views);
         status = new StatusService(
                 config.node(),
                 core.site,
@@ -165,7 +177,8 @@ final class ServiceWiring {
                 controller,
                 storage.keyring::fingerprintOnDisk,
                 () -> Stream.concat(jobs.scheduler.waitReasons(), jobs.runner.waitReasons()),
-                jobs.continuous);
+                jobs.continuous,
+                vaults::views);
         parts.own(status::close);
         rehearsals = new RehearsalRunner(
                 config,
@@ -183,7 +196,7 @@ final class ServiceWiring {
         parts.own(certificates);
         survivors = parts.own(new SurvivorMonitor(core.site, stateStore, core.rpcClients, controller::isServing));
         router = new LeaderRouter(config.node(), stateStore, controller, ackWaiter, core.restClients);
-        pieces = new PieceService(router::queries, core.rpcClients, jobs.protectionRecorder, status);
+        pieces = new PieceService(router::queries, core.rpcClients, jobs.protectionRecorder, status, copies);
         jobService = new JobService(
                 router::queries,
                 stateStore,

@@ -9,6 +9,7 @@ import io.holdfast.node.api.Origin;
 import io.holdfast.node.api.PlanApi;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.api.ResourceView;
+import io.holdfast.node.api.VaultApi;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Deed;
@@ -65,6 +66,15 @@ class AuditDescriptionsTest {
                                 Deed.Result.DONE,
                                 "severity: warning -> critical; changed, and not shown: secret.l1"),
                         new Deed("ada", "remove alert", "chat", Deed.Result.DONE, ""));
+    }
+
+    @Test
+    void aVaultsKeyIsNotLogged() {
+        ResourceView vault = new ResourceView(
+                ID, -1, "", "", "far", "vault", Map.of("location", "s3://acme", "sealedKey", "SECRET"), null, Map.of());
+        assertThat(of(NodeApi::prepareVault, new VaultApi.VaultPreparation(vault, "SECRET")))
+                .isEqualTo(new Deed("ada", "prepare vault", "far", Deed.Result.DONE, "location: s3://acme"));
+        assertThat(of(NodeApi::putResource, vault).detail()).isEqualTo("location: s3://acme");
     }
 
     /** A request with fields that the audit log does not know. */

@@ -564,6 +564,7 @@ class HistoryTest {
         StoragePage page = new StoragePage(
                 List.of(new StatusView.Store("local", "s", true, size / 2, size / 2, size / 2, -1, null, null, null)),
                 List.of(),
+                List.of(),
                 null,
                 null,
                 null,

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.tuple;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ReconcileView;
 import io.holdfast.node.api.ReconcileView.Setting;
+import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.node.state.TestCluster;
 import io.holdfast.node.view.ReturnedSiteViews;
 import io.holdfast.replication.ship.ShipStatus;
@@ -21,6 +22,7 @@ import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -78,6 +80,20 @@ class ReconcileReportTest {
         assertThat(view.bytesMissing()).isEqualTo(200);
         assertThat(view.bytesMoved()).isEqualTo(100);
         ReturnedSiteViews.requireReportsSigned(active.state(), "ACTIVE");
+    }
+
+    @Test
+    void aVaultOfEitherSiteIsKeptOrReported() {
+        Split split = Split.after(TestCluster.create());
+        Resource theirs = EditableResourceType.VAULT.toResource(
+                NEW, "shelf", Map.of("location", "/mnt/usb"), "", Optional.empty());
+        split.lost.put(theirs);
+        split.active.put(EditableResourceType.VAULT.toResource(
+                ROW, "far", Map.of("location", "s3://acme"), "", Optional.empty()));
+        TestCluster active = split.returned();
+        assertThat(active.state().resource(ROW)).isPresent();
+        assertThat(view(active).settings()).extracting(Setting::item).containsExactly(NEW);
+        assertThat(ReturnedChange.of(active.state(), NEW).result()).contains(theirs);
     }
 
     @Test

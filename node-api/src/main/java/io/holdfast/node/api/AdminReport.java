@@ -76,6 +76,7 @@ public record AdminReport(
      * @param dedupRatio {@code backupBytes} divided by {@code diskBytes}; absent when unknown, or while nothing is stored
      * @param stores the size and growth of the stores at both sites
      * @param rehearsals newest first, including those before the period
+     * @param vaults as they are now
      */
     public record Cluster(
             String site,
@@ -83,10 +84,12 @@ public record AdminReport(
             @Nullable Long diskBytes,
             @Nullable Double dedupRatio,
             List<StoreForecast> stores,
-            List<OutlookView.Rehearsal> rehearsals) {
+            List<OutlookView.Rehearsal> rehearsals,
+            List<VaultView> vaults) {
         public Cluster {
             stores = List.copyOf(stores);
             rehearsals = List.copyOf(rehearsals);
+            vaults = List.copyOf(vaults);
         }
     }
 

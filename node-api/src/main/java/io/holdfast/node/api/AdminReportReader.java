@@ -80,7 +80,7 @@ public final class AdminReportReader {
                 status.needs().stream()
                         .filter(need -> scope.hasAllClients() || subjects.contains(need.subject()))
                         .toList(),
-                scope.hasAllClients() ? readCluster(api, history, status.activeSite()) : null,
+                scope.hasAllClients() ? readCluster(api, history, status) : null,
                 readRecoveries(api, scope, from, clients));
     }
 
@@ -189,7 +189,8 @@ public final class AdminReportReader {
                 client.backupBytes());
     }
 
-    private static AdminReport.@Nullable Cluster readCluster(NodeApi api, HistoryView history, String site) {
+    private static AdminReport.@Nullable Cluster readCluster(NodeApi api, HistoryView history, StatusView status) {
+        String site = status.activeSite();
         List<StoreForecast> stores;
         try {
             stores = api.storeForecasts().stream().distinct().toList();
@@ -219,6 +220,7 @@ public final class AdminReportReader {
                 disk,
                 backups == null || disk == null || backups == 0 || disk == 0 ? null : (double) backups / disk,
                 stores,
-                api.outlook().rehearsals());
+                api.outlook().rehearsals(),
+                Objects.requireNonNullElse(status.vaults(), List.of()));
     }
 }

@@ -158,6 +158,7 @@ public final class AdminReportText {
         lines.add("Uploaded: " + Sizes.of(total.storedBytes()) + ".");
         if (cluster != null) {
             cluster.stores().forEach(store -> lines.add(storeLine(store)));
+            cluster.vaults().forEach(vault -> lines.add("Vault %s: %s.".formatted(vault.name(), vault(report, vault))));
             lines.add("Dedup ratio: "
                     + (cluster.dedupRatio() == null ? "" : ratio(cluster) + " with compression; ")
                     + savings(cluster)
@@ -180,6 +181,14 @@ public final class AdminReportText {
             lines.add("RPO by day: " + RecoveryText.rpoDays(history) + ".");
         }
         return lines;
+    }
+
+    /** A vault's state at the end of the report's period. */
+    public static String vault(AdminReport report, VaultView vault) {
+        return VaultText.summary(vault, report.until().toInstant()) + "; "
+                + vault.lastChecked()
+                        .map(at -> "found intact " + formatTime(at) + " UTC")
+                        .orElse("no check is known");
     }
 
     private static String storeLine(StoreForecast store) {

@@ -18,6 +18,7 @@ public final class NeedSeverity {
             "deletion-waits",
             "disk",
             "empty-backup",
+            "few-copies",
             "flood",
             "future-backup",
             "group-incomplete",
@@ -42,6 +43,7 @@ public final class NeedSeverity {
             "test",
             "test-due",
             "vanished",
+            "vault-behind",
             "warm-stopped",
             "warned-backup");
 

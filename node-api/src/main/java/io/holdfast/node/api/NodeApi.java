@@ -32,4 +32,5 @@ public interface NodeApi
                 PeopleApi,
                 PlanApi,
                 RestorePointApi,
-                UndoApi {}
+                UndoApi,
+                VaultApi {}

@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  * @param keptAt the sites where it has not expired, {@code local} and {@code dr}; one alone when the policy lets
  *     that one keep longer, none when it is EXPIRED
  * @param optional the vendor's fields: {@code job}, {@code epoch}, {@code root}, {@code files}, {@code sources}, {@code
- *     lacks}, {@code stored}, {@code changes}, {@code machine}, {@code unconfirmed}, {@code label}, ...; and {@code mark} if it is {@code suspect}, {@code bad} or {@code good}
+ *     lacks}, {@code stored}, {@code changes}, {@code machine}, {@code unconfirmed}, {@code label}, ...; and {@code mark} if it is {@code suspect}, {@code bad} or {@code good}.
+ *     {@code copies} names the sites and vaults that have it, and {@code copiesUnknown} those that may, with commas between them
  */
 public record PieceView(
         UUID piece,
@@ -56,6 +57,27 @@ public record PieceView(
     public PieceView {
         keptAt = List.copyOf(keptAt);
         optional = java.util.Collections.unmodifiableSortedMap(new TreeMap<>(optional));
+    }
+
+    PieceView withOptional(Map<String, String> fields) {
+        return new PieceView(
+                piece,
+                client,
+                clientName,
+                dataPiece,
+                type,
+                owner,
+                location,
+                backupTime,
+                expiry,
+                byPolicy,
+                sizeBytes,
+                originCatalog,
+                protection,
+                protectedAt,
+                state,
+                keptAt,
+                fields);
     }
 
     public BackupFacts facts() {

@@ -47,6 +47,7 @@ import org.jspecify.annotations.Nullable;
  *     first
  * @param link absent in a cluster with one site
  * @param waiting what jobs and due backups wait for; absent where the node that answers does not lead, or for a user with a scope
+ * @param vaults absent for a user with a scope
  */
 public record StatusView(
         List<Need> needs,
@@ -83,7 +84,8 @@ public record StatusView(
         List<Alarm> alarms,
         @Nullable LinkView link,
         @Nullable List<Waiting> waiting,
-        @Nullable List<WarmCopyView> warm) {
+        @Nullable List<WarmCopyView> warm,
+        @Nullable List<VaultView> vaults) {
     public StatusView {
         members = List.copyOf(members);
         stores = List.copyOf(stores);
@@ -94,6 +96,7 @@ public record StatusView(
         alarms = List.copyOf(alarms);
         waiting = waiting == null ? null : List.copyOf(waiting);
         warm = warm == null ? null : List.copyOf(warm);
+        vaults = vaults == null ? null : List.copyOf(vaults);
     }
 
     /**

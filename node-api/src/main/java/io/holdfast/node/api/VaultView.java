@@ -1,7 +1,11 @@
 package io.holdfast.node.api;
 
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +36,27 @@ public record VaultView(
     public VaultView {
         groups = List.copyOf(groups);
         disks = List.copyOf(disks);
+    }
+
+    /** Whether it takes the backups of a group's clients. */
+    public boolean takes(String group) {
+        return groups.isEmpty() || groups.contains(group);
+    }
+
+    /** When a backup was last added to a disk that this leader has seen. */
+    public Optional<Moment> lastWritten() {
+        return newest(Disk::written);
+    }
+
+    /** When such a disk was last found intact. */
+    public Optional<Moment> lastChecked() {
+        return newest(Disk::checked);
+    }
+
+    private Optional<Moment> newest(Function<Disk, @Nullable Moment> time) {
+        return disks.stream()
+                .flatMap(disk -> Stream.ofNullable(time.apply(disk)))
+                .max(Comparator.comparingLong(Moment::micros));
     }
 
     /** What a vault's feeder is doing. */

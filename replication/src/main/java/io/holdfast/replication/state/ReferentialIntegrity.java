@@ -9,6 +9,7 @@ import io.holdfast.standard.PlanResource;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Retention;
+import io.holdfast.standard.VaultResource;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -18,6 +19,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
@@ -29,6 +31,7 @@ import java.util.stream.Stream;
  * <tr><td>client</td><td>a domain key, a group, a catalog</td></tr>
  * <tr><td>group</td><td>a schedule, a policy, a device</td></tr>
  * <tr><td>alert</td><td>a group</td></tr>
+ * <tr><td>vault</td><td>its groups</td></tr>
  * <tr><td>plan</td><td>a schedule, its clients</td></tr>
  * </table>
  *
@@ -50,6 +53,12 @@ public final class ReferentialIntegrity {
             new ForeignKey(Resource.Type.GROUP, "schedule", Resource.Type.SCHEDULE),
             new ForeignKey(Resource.Type.GROUP, "policy", Resource.Type.POLICY),
             new ForeignKey(Resource.Type.GROUP, "device", Resource.Type.DEVICE));
+
+    private record NameList(Resource.Type from, Function<Resource, List<String>> names, Resource.Type to) {}
+
+    private static final List<NameList> LISTS = List.of(
+            new NameList(Resource.Type.PLAN, plan -> PlanResource.of(plan).clients(), Resource.Type.CLIENT),
+            new NameList(Resource.Type.VAULT, vault -> VaultResource.of(vault).groups(), Resource.Type.GROUP));
 
     /** The info keys that determine retention, directly or by reference. */
     private static final Set<String> RETENTION_KEYS = Set.of(
@@ -97,7 +106,7 @@ public final class ReferentialIntegrity {
         List<Resource> sorted = new ArrayList<>(resources);
         sorted.sort(Comparator.comparingInt(r -> switch (r.type()) {
             case PLAN -> 3;
-            case CLIENT, ALERT -> 2;
+            case CLIENT, ALERT, VAULT -> 2;
             case GROUP -> 1;
             default -> 0;
         }));
@@ -112,15 +121,24 @@ public final class ReferentialIntegrity {
                         .filter(name -> state.resource(n.to(), name).isEmpty())
                         .map(name -> n.to().word() + " '" + name + "'"))
                 .findFirst()
-                .or(() -> clientsOfPlan(resource).stream()
-                        .filter(name ->
-                                state.resource(Resource.Type.CLIENT, name).isEmpty())
-                        .map(name -> "client '" + name + "'")
+                .or(() -> LISTS.stream()
+                        .filter(list -> list.from() == resource.type())
+                        .flatMap(list -> list.names().apply(resource).stream()
+                                .filter(name -> state.resource(list.to(), name).isEmpty())
+                                .map(name -> list.to().word() + " '" + name + "'"))
                         .findFirst());
     }
 
-    private static List<String> clientsOfPlan(Resource resource) {
-        return resource.type() == Resource.Type.PLAN ? PlanResource.of(resource).clients() : List.of();
+    /** Names another vault whose place overlaps this one's, where each would free what the other keeps. */
+    static Optional<String> overlappingVault(ClusterState state, Resource resource) {
+        return resource.type() != Resource.Type.VAULT
+                ? Optional.empty()
+                : state.resources(Resource.Type.VAULT).stream()
+                        .map(VersionedResource::resource)
+                        .filter(other -> !other.id().equals(resource.id())
+                                && VaultResource.of(other).overlaps(VaultResource.of(resource)))
+                        .map(Resource::name)
+                        .findFirst();
     }
 
     /** The names that a resource refers to, by their type. */
@@ -166,11 +184,12 @@ public final class ReferentialIntegrity {
                         .filter(r -> referencedName(r, n).equals(Optional.of(resource.name())))
                         .map(r -> r.type().word() + " '" + r.name() + "' names it"))
                 .findFirst()
-                .or(() -> state.resources(Resource.Type.PLAN).stream()
-                        .map(VersionedResource::resource)
-                        .filter(plan -> resource.type() == Resource.Type.CLIENT
-                                && clientsOfPlan(plan).contains(resource.name()))
-                        .map(plan -> "plan '" + plan.name() + "' names it")
+                .or(() -> LISTS.stream()
+                        .filter(list -> list.to() == resource.type())
+                        .flatMap(list -> state.resources(list.from()).stream()
+                                .map(VersionedResource::resource)
+                                .filter(r -> list.names().apply(r).contains(resource.name())))
+                        .map(r -> r.type().word() + " '" + r.name() + "' names it")
                         .findFirst());
         if (byName.isPresent()) {
             return byName;

@@ -203,6 +203,14 @@ final class ResourceSection extends ClusterStateSection {
                             .formatted(resource.type().word(), resource.name(), missing.get()),
                     "Make that first, or name another one.");
         }
+        Optional<String> neighbour = ReferentialIntegrity.overlappingVault(sections.view(), resource);
+        if (neighbour.isPresent()) {
+            return refused(
+                    Code.CONFLICT,
+                    "Refused: vault '%s' would share its place with vault '%s'."
+                            .formatted(resource.name(), neighbour.get()),
+                    "Give it a bucket, prefix or folder of its own.");
+        }
         Optional<String> locked = old.flatMap(o -> ReferentialIntegrity.weakenedLock(o.resource(), resource));
         if (locked.isPresent()) {
             return refused(

@@ -45,6 +45,7 @@ class ReferentialIntegrityTest {
                     PolicyResource.USUAL_SHRINK,
                     Optional.empty(),
                     false,
+                    Optional.empty(),
                     Optional.empty())
             .toResource(id(2));
     private static final Resource DEVICE =

@@ -1,6 +1,7 @@
 package io.holdfast.node.cli.browse;
 
 import io.holdfast.node.api.BackupMark;
+import io.holdfast.node.api.Copies;
 import io.holdfast.node.api.PieceView;
 import io.holdfast.node.api.Requests;
 import io.holdfast.node.cli.support.ApiCommand;
@@ -134,6 +135,7 @@ public final class BackupsCommand extends ApiCommand {
                 ">NEW DATA",
                 "CHANGED FILES",
                 "SAFETY",
+                "COPIES",
                 "CATALOG",
                 "LABEL",
                 "MACHINE",
@@ -157,6 +159,7 @@ public final class BackupsCommand extends ApiCommand {
                     piece.storedBytes().map(CliFormat::bytes).orElse("-"),
                     FileChanges.of(piece.optional()).map(FileChanges::words).orElse("-"),
                     JobCommandSupport.formatProtection(piece.protection()) + markSuffix + stateSuffix + siteSuffix,
+                    Copies.of(piece).map(Copies::words).orElse("unknown"),
                     piece.originCatalog(),
                     piece.facts().labelWords(),
                     piece.facts().machineName(),

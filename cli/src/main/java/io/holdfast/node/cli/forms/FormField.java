@@ -52,6 +52,11 @@ public record FormField(
         return key.endsWith("passphrase-file");
     }
 
+    /** Whether the field takes a bucket's key, a secret of several lines. */
+    public boolean isKeyFile() {
+        return key.equals("credentials");
+    }
+
     public boolean isCheckbox() {
         return form == Form.FLAG || form == Form.TRUTH;
     }

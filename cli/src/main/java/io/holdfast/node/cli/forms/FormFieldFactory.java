@@ -26,7 +26,8 @@ final class FormFieldFactory {
     private static final Pattern TERMINAL_ONLY_PATTERN = Pattern.compile("--("
             + String.join("|", EXCLUDED_OPTIONS)
             + ")\\b|Default: ask|is asked for|standard input|''|^Its name or id|^See: |^May be repeated");
-    private static final Pattern SECRET_OPTION_PATTERN = Pattern.compile(".*(passphrase|password|secret|key)-file");
+    private static final Pattern SECRET_OPTION_PATTERN =
+            Pattern.compile(".*(passphrase|password|secret|key)-file|credentials");
     private static final Pattern ACRONYM_PATTERN = Pattern.compile("\\b(dr|rpo|rto|ip|tls|url|id)\\b");
     private static final Set<String> REFERENCE_TYPES =
             Set.of("client", "group", "policy", "schedule", "device", "catalog", "domain-key", "invitation", "node");

@@ -3,6 +3,7 @@ package io.holdfast.node.cli.monitoring;
 import io.holdfast.node.api.Counts;
 import io.holdfast.node.api.LinkView;
 import io.holdfast.node.api.StatusView;
+import io.holdfast.node.api.VaultText;
 import io.holdfast.node.api.WarmCopyView;
 import io.holdfast.node.cli.cluster.NodeCommand;
 import io.holdfast.node.cli.dr.AckPolicyCommand;
@@ -16,6 +17,7 @@ import io.holdfast.node.cli.support.Verbose;
 import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.transport.wire.PoolFinding;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -170,6 +172,9 @@ public final class StatusCommand extends ApiCommand {
                                     && m.site().equals(status.link().to()))) {
                 text.append(formatLink(status.link()));
             }
+        }
+        if (status.vaults() != null && !status.vaults().isEmpty()) {
+            text.append("Copies: " + VaultText.copies(status, Instant.now()) + "\n");
         }
         if (status.waiting() != null) {
             status.waiting().forEach(some -> text.append(some.line()).append('\n'));

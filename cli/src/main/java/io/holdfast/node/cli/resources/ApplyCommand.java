@@ -16,6 +16,7 @@ import io.holdfast.node.cli.enrolment.NewClientKeys;
 import io.holdfast.node.cli.enrolment.UnprotectedKeyOption;
 import io.holdfast.node.cli.keys.KeyReleaseCommand;
 import io.holdfast.node.cli.monitoring.AlertCommand;
+import io.holdfast.node.cli.storage.VaultCommand;
 import io.holdfast.node.cli.support.ApiCommand;
 import io.holdfast.node.cli.support.ChangeImpactPrinter;
 import io.holdfast.node.cli.support.CliException;
@@ -300,6 +301,10 @@ public final class ApplyCommand extends ApiCommand {
         if (change.kind() == EditableResourceType.ALERT && change.verb() != Verb.REMOVE) {
             return AlertCommand.nextSteps(change.resource());
         }
+        if (change.kind() == EditableResourceType.VAULT && change.verb() == Verb.ADD) {
+            return List.of("How far it is, and whether it locks: holdfast vault show "
+                    + change.resource().name());
+        }
         if (change.kind() == EditableResourceType.CATALOG
                 && change.verb() == Verb.CHANGE
                 && change.fields().stream().anyMatch(f -> f.key().equals("address"))) {
@@ -335,6 +340,9 @@ public final class ApplyCommand extends ApiCommand {
     private static String nextSteps(ApplyPlan plan, List<Path> folders) {
         List<String> lines = new ArrayList<>(
                 plan.changes().stream().flatMap(c -> nextSteps(c).stream()).toList());
+        plan.changes().stream()
+                .filter(c -> c.kind() == EditableResourceType.VAULT)
+                .forEach(c -> lines.addAll(VaultCommand.stepsAfterApply(c)));
         if (!folders.isEmpty()) {
             AgentEnroller.startInstructions(folders).lines().forEach(lines::add);
         }

@@ -41,7 +41,7 @@ public final class ExportCommand extends ApiCommand {
             "Operators, users, tokens, single sign-on, portals and downloads are unknown: ";
     private static final List<String> NOT_EXPORTED = List.of(
             "",
-            "Never exported: keys, passphrases, passwords, tokens' and alerts' secrets, invitations.",
+            "Never exported: keys, passphrases, passwords, tokens', alerts' and vaults' secrets, invitations.",
             "Not exported; see them with these commands:",
             "  node list, key list, certificates, hold list, method list, approval list,",
             "  status (ack policy, automatic failover), rehearse list, report");

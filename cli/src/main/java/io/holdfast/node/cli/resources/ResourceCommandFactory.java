@@ -16,6 +16,7 @@ import io.holdfast.node.cli.jobs.GroupRestoresCommand;
 import io.holdfast.node.cli.keys.KeyReleaseCommand;
 import io.holdfast.node.cli.monitoring.AlertCommand;
 import io.holdfast.node.cli.storage.PoolCommand;
+import io.holdfast.node.cli.storage.VaultCommand;
 import io.holdfast.node.cli.support.ApiCommand;
 import io.holdfast.node.cli.support.ChangeImpactPrinter;
 import io.holdfast.node.cli.support.CliException;
@@ -47,6 +48,8 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Model.PositionalParamSpec;
 import picocli.CommandLine.Parameters;
 
 /**
@@ -136,6 +139,8 @@ public final class ResourceCommandFactory {
     private abstract static class Verb extends ApiCommand {
         final EditableResourceType kind;
         final AlertCommand.Secret secret = new AlertCommand.Secret();
+        final VaultCommand.Credentials credentials = new VaultCommand.Credentials();
+
         final CatalogCommand.NodeOption nodeOption = new CatalogCommand.NodeOption();
 
         Verb(EditableResourceType kind) {
@@ -174,12 +179,37 @@ public final class ResourceCommandFactory {
             if (kind == EditableResourceType.ALERT) {
                 command.addMixin("secret", CommandSpec.forAnnotatedObject(secret));
             }
+            if (kind == EditableResourceType.VAULT) {
+                command.addMixin("credentials", CommandSpec.forAnnotatedObject(credentials));
+                if (isNew) {
+                    OptionSpec location = command.findOption("--location");
+                    command.remove(location)
+                            .addPositional(PositionalParamSpec.builder()
+                                    .index("1")
+                                    .required(true)
+                                    .type(String.class)
+                                    .paramLabel(location.paramLabel())
+                                    .description(location.description())
+                                    .build());
+                    describe(
+                            command,
+                            "Add a vault, and prepare its place, which must be empty or a vault already.",
+                            "offsite s3://acme-vault --credentials key.txt --keep 'P35D, monthly 12'");
+                }
+            }
         }
 
         final Map<String, String> givenFields(ClusterClient cluster) {
             Map<String, String> given = ResourceFieldOptions.givenFields(spec, kind);
             nodeOption.putAddress(given, cluster);
+            if (kind == EditableResourceType.VAULT && this instanceof Add) {
+                given.put("location", spec.positionalParameters().get(1).getValue());
+            }
             return given;
+        }
+
+        final boolean hasSecret() {
+            return secret.isGiven() || credentials.isGiven();
         }
 
         /** Returns {@code a group}, {@code an alert}, and so on. */
@@ -223,6 +253,9 @@ public final class ResourceCommandFactory {
                     Stream.concat(row.stream(), Stream.of(change.resource())).toList();
             ChangeImpactPrinter.of(cluster, new Requests.Changes(all, List.of()))
                     .requireAccepted(cluster, confirmation, output);
+            if (kind == EditableResourceType.VAULT) {
+                change = credentials.prepared(change, cluster); // only now, so that a refusal marks no place
+            }
             row.ifPresent(first -> cluster.put(first));
             Saved<ResourceView> saved = cluster.put(change.resource());
             output.printSaved(
@@ -306,7 +339,7 @@ public final class ResourceCommandFactory {
         @Override
         public int run(ClusterClient cluster, CommandOutput output) throws IOException {
             Map<String, String> given = givenFields(cluster);
-            if (given.isEmpty() && !secret.isGiven() && !domainOptions.isPrivate) {
+            if (given.isEmpty() && !hasSecret() && !domainOptions.isPrivate) {
                 throw CliException.usage(
                         "Nothing to set for " + kind.qualifiedName(name) + ".",
                         "See: " + spec.qualifiedName() + " --help");
@@ -329,7 +362,7 @@ public final class ResourceCommandFactory {
                     new ResourceYamlFile.Entry(kind, old.name(), words, ResourceYamlFile.comment(old), 1),
                     Optional.of(old),
                     JobCommandSupport::newId);
-            if (change.isEmpty() && !secret.isGiven()) {
+            if (change.isEmpty() && !hasSecret()) {
                 output.result(old, "Nothing to change: " + kind.qualifiedName(old.name()) + ".");
                 return ExitCode.DONE;
             }
@@ -498,7 +531,10 @@ public final class ResourceCommandFactory {
         void configure(CommandSpec command) {
             describe(
                     command,
-                    "Remove " + typeWithArticle() + ". Refused while something needs it.",
+                    "Remove " + typeWithArticle()
+                            + (kind == EditableResourceType.VAULT
+                                    ? ". Nothing in it is deleted."
+                                    : ". Refused while something needs it."),
                     nameInExample(kind.example()));
         }
 

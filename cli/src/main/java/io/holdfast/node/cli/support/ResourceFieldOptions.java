@@ -1,10 +1,14 @@
 package io.holdfast.node.cli.support;
 
+import io.holdfast.common.ErrorText;
+import io.holdfast.common.InputFiles;
 import io.holdfast.node.resourcefile.ApplyPlan;
 import io.holdfast.node.resourcefile.EditableResourceType;
 import io.holdfast.node.resourcefile.ResourceField;
 import io.holdfast.node.resourcefile.ResourceYamlFile;
 import io.holdfast.standard.BooleanParser;
+import java.io.IOException;
+import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -51,7 +55,7 @@ public final class ResourceFieldOptions {
         for (ResourceField field : kind.fields()) {
 
             OptionSpec.Builder option = OptionSpec.builder(field.optionName())
-                    .type(field.isList() ? String[].class : String.class)
+                    .type(field.isList() ? String[].class : field.isFile() ? Path.class : String.class)
                     .paramLabel(field.label().replace("...", ""))
                     .required(isNew && field.required() && !optionalKeys.contains(field.key()))
                     .description(field.description());
@@ -74,10 +78,24 @@ public final class ResourceFieldOptions {
                         field.key(),
                         field.isList()
                                 ? joinListValues(field, parsed)
-                                : parsed.matchedOptionValue(field.optionName(), ""));
+                                : field.isFile()
+                                        ? readFile(parsed.matchedOption(field.optionName()))
+                                        : parsed.matchedOptionValue(field.optionName(), ""));
             }
         }
         return given;
+    }
+
+    private static String readFile(OptionSpec option) {
+        try {
+            return option.originalStringValues().getLast().isEmpty()
+                    ? ""
+                    : InputFiles.readText(option.<Path>getValue()).strip();
+        } catch (IOException e) {
+            throw CliException.usage(
+                    "The file given with %s cannot be read: %s".formatted(option.longestName(), ErrorText.of(e)),
+                    "Nothing was changed.");
+        }
     }
 
     private static String joinListValues(ResourceField field, ParseResult parsed) {

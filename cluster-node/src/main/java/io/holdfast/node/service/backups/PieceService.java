@@ -26,12 +26,14 @@ import io.holdfast.node.jobs.DeviceSettingsExecutor;
 import io.holdfast.node.jobs.DrProtectionRecorder;
 import io.holdfast.node.jobs.JobOrderFactory;
 import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.service.status.CopyMonitor;
 import io.holdfast.node.service.status.StatusService;
 import io.holdfast.node.state.MergedCatalogReader;
 import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
 import io.holdfast.node.view.ApiViewFactory;
+import io.holdfast.node.view.BackupCopies;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.standard.CatalogResource;
 import io.holdfast.standard.Endpoint;
@@ -62,6 +64,7 @@ public final class PieceService implements PieceApi, CatalogApi {
     private final NodeRpcClients rpcClients;
     private final DrProtectionRecorder protectionRecorder;
     private final StatusService status;
+    private final CopyMonitor copyMonitor;
     private final FrameFetcher frameFetcher;
 
     /** A command asks for frames a hundred times a second, and the catalog's answer would cost as much as they do. */
@@ -75,7 +78,9 @@ public final class PieceService implements PieceApi, CatalogApi {
             Supplier<StateQueries> clusterState,
             NodeRpcClients rpcClients,
             DrProtectionRecorder protectionRecorder,
-            StatusService status) {
+            StatusService status,
+            CopyMonitor copyMonitor) {
+        this.copyMonitor = copyMonitor;
         this.clusterState = clusterState;
         this.rpcClients = rpcClients;
         this.protectionRecorder = protectionRecorder;
@@ -120,7 +125,8 @@ public final class PieceService implements PieceApi, CatalogApi {
     }
 
     private List<PieceView> views(StateQueries queries, List<CatalogRow> rows) {
-        return rows.stream().map(row -> view(queries, row)).toList();
+        BackupCopies copies = copyMonitor.copies(queries);
+        return rows.stream().map(row -> view(queries, row, copies)).toList();
     }
 
     /** A client's backups, newest first. */
@@ -136,20 +142,20 @@ public final class PieceService implements PieceApi, CatalogApi {
                         .anyMatch(p -> !p.state().equals("EXPIRED"));
     }
 
-    private PieceView view(StateQueries queries, CatalogRow row) {
+    private PieceView view(StateQueries queries, CatalogRow row, BackupCopies copies) {
         ClusterState state = queries.state();
         Optional<UUID> job = StateQueries.jobIdOf(row.record());
-        return ApiViewFactory.piece(
-                queries,
-                row,
-                job.flatMap(state::job).orElse(null),
-                job.filter(id -> protectionRecorder.isShownProtected(state, id)).isPresent());
+        boolean isProtected =
+                job.filter(id -> protectionRecorder.isShownProtected(state, id)).isPresent();
+        PieceView view =
+                ApiViewFactory.piece(queries, row, job.flatMap(state::job).orElse(null), isProtected);
+        return copies.of(row.record(), view.facts(), isProtected).addTo(view);
     }
 
     @Override
     public PieceView piece(UUID id) {
         StateQueries queries = clusterState.get();
-        return view(queries, catalogRow(queries, id));
+        return view(queries, catalogRow(queries, id), copyMonitor.copies(queries));
     }
 
     @Override

@@ -20,6 +20,7 @@ import io.holdfast.standard.CronSchedule;
 import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.ScheduleResource;
+import io.holdfast.standard.VaultResource;
 import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
@@ -143,6 +144,7 @@ public final class DestructiveChanges {
         kinds.put("Nothing at DR would stand for", ChangeImpactAnalyzer.newlyUnreachable(before, after));
         kinds.put("Locked, and nobody can take that back", ChangeImpactAnalyzer.extendedLocks(before, after));
         kinds.put("People may no longer be told by alert", changedNames(Resource.Type.ALERT));
+        kinds.put("Backups may no longer reach vault", hinderedVaults());
         kinds.put("Backups may no longer be opened with key", changedNames(Resource.Type.DOMAIN_KEY));
         kinds.put("Other programs may run as root on clients, by", changedStatements());
         List<String> lines = new ArrayList<>();
@@ -313,6 +315,22 @@ public final class DestructiveChanges {
                         && SignedAdminStatement.of(was)
                                 .statement()
                                 .equals(SignedAdminStatement.of(now).statement());
+    }
+
+    /** Returns the vaults that are reached in another way, or may lag further. {@link ProtectionDowngradeFinder} has the certain losses. */
+    private List<String> hinderedVaults() {
+        return StateResources.all(before.state(), Resource.Type.VAULT)
+                .filter(old -> StateResources.find(after.state(), Resource.Type.VAULT, old.id())
+                        .filter(next -> isHindered(VaultResource.of(old), VaultResource.of(next)))
+                        .isPresent())
+                .map(Resource::name)
+                .toList();
+    }
+
+    private static boolean isHindered(VaultResource was, VaultResource now) {
+        return !was.access().equals(now.access())
+                || was.removable() != now.removable()
+                || isRaised(now.rate(), was.rate());
     }
 
     private List<String> changedNames(Resource.Type type) {

@@ -5,6 +5,7 @@ import io.holdfast.node.methods.MethodPushService;
 import io.holdfast.node.state.ClientOwnership;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.StateQueries.Client;
+import io.holdfast.node.state.StateResources;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.VersionedResource;
 import io.holdfast.standard.Endpoint;
@@ -14,6 +15,7 @@ import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import io.holdfast.standard.Source;
+import io.holdfast.standard.VaultResource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -56,7 +58,33 @@ public final class ProtectionDowngradeFinder {
         Set<String> unowned = unknownOwnerWarnings(after, after);
         unowned.removeAll(unknownOwnerWarnings(before, after));
         lines.addAll(unowned);
+        StateResources.all(before.state(), Resource.Type.VAULT)
+                .forEach(old -> lines.addAll(vaultDowngrades(
+                        VaultResource.of(old),
+                        StateResources.find(after.state(), Resource.Type.VAULT, old.id())
+                                .map(VaultResource::of))));
         return lines;
+    }
+
+    private static List<String> vaultDowngrades(VaultResource was, Optional<VaultResource> next) {
+        if (next.isEmpty()) {
+            return List.of(
+                    "Vault %s: it gets no new backups. Those at %s stay there.".formatted(was.name(), was.location()));
+        }
+        VaultResource now = next.get();
+        List<String> found = new ArrayList<>();
+        if (!now.location().equals(was.location())) {
+            found.add("it begins anew, and the backups at %s stay there".formatted(was.location()));
+        }
+        if (!now.keep().keepsAllOf(was.keep())) {
+            found.add("new copies may go sooner under %s than under %s".formatted(now.keep(), was.keep()));
+        }
+        if (!now.groups().isEmpty() && (was.groups().isEmpty() || !now.groups().containsAll(was.groups()))) {
+            found.add("it takes only the backups of group " + String.join(", ", now.groups()));
+        }
+        return found.stream()
+                .map(what -> "Vault %s: %s.".formatted(was.name(), what))
+                .toList();
     }
 
     /** Returns the methods of a client's sources that are neither built in nor available as packages. */
@@ -117,6 +145,15 @@ public final class ProtectionDowngradeFinder {
         if (next.greenAt().compareTo(old.greenAt()) < 0) {
             found.add("a backup is green at %s, before the other site has its data"
                     .formatted(next.greenAt().word()));
+        }
+        StateResources.all(after.state(), Resource.Type.VAULT)
+                .map(VaultResource::of)
+                .filter(vault -> vault.takes(was.view().group())
+                        && !vault.takes(now.view().group()))
+                .forEach(vault -> found.add("its new group is not copied to vault " + vault.name()));
+        if (next.copies().orElse(0) < old.copies().orElse(0)) {
+            found.add("fewer than %d copies would go unreported"
+                    .formatted(old.copies().orElse(0)));
         }
         if (!next.locksAllOf(old)) {
             found.add("new backups are no longer locked " + old.lockText());

@@ -8,7 +8,9 @@ import io.holdfast.node.api.CertificateView;
 import io.holdfast.node.api.JobView;
 import io.holdfast.node.api.MetricsView;
 import io.holdfast.node.api.MetricsView.Kind;
+import io.holdfast.node.api.Moment;
 import io.holdfast.node.api.RpoAtRisk;
+import io.holdfast.node.api.VaultView;
 import io.holdfast.node.health.BackupFreshness;
 import io.holdfast.node.site.SiteStateMachineDriver;
 import io.holdfast.node.state.RaftClusterStateStore;
@@ -32,6 +34,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
@@ -56,7 +59,8 @@ public record NodeMetrics(
         SecurityAlarmLog alarms,
         InstantSource clock,
         Supplier<List<CertificateView>> certificates,
-        Optional<ClientBudgets> budgets) {
+        Optional<ClientBudgets> budgets,
+        Supplier<List<VaultView>> vaults) {
 
     public MetricsView view() {
         SampleCollector samples = new SampleCollector();
@@ -66,6 +70,7 @@ public record NodeMetrics(
         addRaftMetrics(samples, isLeader);
         if (isLeader) {
             addRpoMetrics(samples, ackWaiter.atRisk(), Micros.now(clock));
+            vaults.get().forEach(vault -> addVaultMetrics(samples, vault, Micros.now(clock)));
         }
         addBackupMetrics(samples, state);
         for (WriteAckWaiter.Outcome outcome : WriteAckWaiter.Outcome.values()) {
@@ -300,6 +305,54 @@ public record NodeMetrics(
                 "holdfast_bucket_read_bytes",
                 "Bytes read from the bucket.",
                 report.traffic().bytesRead());
+    }
+
+    private static void addVaultMetrics(SampleCollector samples, VaultView vault, long nowMicros) {
+        samples.gauge(
+                "holdfast_vault",
+                "Always 1; the labels say what a vault does, and whether it locks.",
+                Map.of(
+                        "vault",
+                        vault.name(),
+                        "state",
+                        vault.state().name(),
+                        "locks",
+                        Objects.toString(vault.locks(), "unknown")),
+                1);
+        if (vault.state() == VaultView.State.UNKNOWN) {
+            return;
+        }
+        Map<String, String> labels = Map.of("vault", vault.name());
+        Moment oldest = vault.waitingSince();
+        samples.gauge(
+                "holdfast_vault_waiting_backups", "Backups that a vault has yet to get.", labels, vault.waiting());
+        samples.gauge(
+                "holdfast_vault_behind_seconds",
+                "Age of the oldest backup that a vault has yet to get; 0 for none.",
+                labels,
+                oldest == null ? 0.0 : Math.max(0.0, (nowMicros - oldest.micros()) / 1e6));
+        samples.counter(
+                "holdfast_vault_sent_bytes", "Bytes that this leader has sent to a vault.", labels, vault.sentBytes());
+        vault.lastWritten()
+                .ifPresent(at -> samples.gauge(
+                        "holdfast_vault_written_seconds",
+                        "When a vault last got a backup, in seconds since 1970.",
+                        labels,
+                        at.micros() / 1e6));
+        vault.lastChecked()
+                .ifPresent(at -> samples.gauge(
+                        "holdfast_vault_checked_seconds",
+                        "When a vault was last found intact, in seconds since 1970.",
+                        labels,
+                        at.micros() / 1e6));
+        vault.disks().stream()
+                .filter(VaultView.Disk::present)
+                .findFirst()
+                .ifPresent(disk -> samples.gauge(
+                        "holdfast_vault_bytes",
+                        "Bytes of the packs in a vault, or on its mounted disk.",
+                        labels,
+                        disk.bytes()));
     }
 
     /** Adds the newest GC run of each kind, and whether it is still running. */

@@ -3,6 +3,7 @@ package io.holdfast.node.service.status;
 import io.holdfast.catalog.CatalogStatus;
 import io.holdfast.common.SecurityAlarmLog;
 import io.holdfast.modeswitch.SiteRole;
+import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Caller;
 import io.holdfast.node.api.HealthView;
 import io.holdfast.node.api.Level;
@@ -12,6 +13,7 @@ import io.holdfast.node.api.ReconcileView;
 import io.holdfast.node.api.RpoAtRisk;
 import io.holdfast.node.api.SitesView;
 import io.holdfast.node.api.StatusView;
+import io.holdfast.node.api.VaultView;
 import io.holdfast.node.continuous.ContinuousJobs;
 import io.holdfast.node.health.MachineHealthChecks;
 import io.holdfast.node.health.ProtectionHealthChecks;
@@ -42,6 +44,7 @@ import io.holdfast.standard.Mbr;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.NodeAddress;
 import io.holdfast.standard.Release;
+import io.holdfast.standard.Resource;
 import io.holdfast.standard.Site;
 import io.holdfast.storage.client.StoreStatus;
 import io.holdfast.transport.wire.RemoteException;
@@ -82,6 +85,7 @@ public final class StatusService {
     private final HealthCollector healthCollector;
     private final InstantSource clock;
     private final ContinuousJobs continuousJobs;
+    private final Supplier<List<VaultView>> ownVaults;
     private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
     private final SiteStateMachineDriver controller;
     private final Supplier<Optional<String>> keyring;
@@ -103,7 +107,9 @@ public final class StatusService {
             SiteStateMachineDriver controller,
             Supplier<Optional<String>> keyring,
             Supplier<Stream<WaitReason>> waitReasons,
-            ContinuousJobs continuousJobs) {
+            ContinuousJobs continuousJobs,
+            Supplier<List<VaultView>> ownVaults) {
+        this.ownVaults = ownVaults;
         this.continuousJobs = continuousJobs;
         this.nodeId = nodeId;
         this.site = site;
@@ -148,8 +154,10 @@ public final class StatusService {
         ReplicationStatus repl = state.replicationStatus();
         RpoAtRisk atRisk = controller.isServing() ? ackWaiter.atRiskAfterSettling() : null;
         List<StatusView.Member> members = members(currentMbr, leader);
+        Optional<NodeAddress> asked = leaderToAsk(leader, members);
+        List<VaultView> vaults = vaults(asked);
         return new StatusView(
-                needs(leader, members),
+                needs(asked),
                 currentMbr.cluster(),
                 currentMbr.name(),
                 currentMbr.profile(),
@@ -185,16 +193,35 @@ public final class StatusService {
                 healthCollector.alarms().stream().map(StatusService::alarm).toList(),
                 shipping.linkView(active, peerMonitor).orElse(null),
                 controller.isServing() ? WaitReason.count(waitReasons.get()) : null,
-                WarmCopies.views(queries, Micros.now(clock), continuousJobs::replicatedCheckpoint));
+                WarmCopies.views(queries, Micros.now(clock), continuousJobs::replicatedCheckpoint),
+                vaults);
     }
 
     /** Some problems, such as a silent agent, are known to the leader alone. A node's question is not passed on. */
-    private List<StatusView.Need> needs(Optional<NodeAddress> leader, List<StatusView.Member> members) {
-        List<StatusView.Need> own = healthCollector.needs();
+    private Optional<NodeAddress> leaderToAsk(Optional<NodeAddress> leader, List<StatusView.Member> members) {
         boolean canAsk = Caller.current().filter(Caller::isNode).isEmpty()
                 && members.stream().anyMatch(m -> !m.node().equals(nodeId) && LeaderNeeds.canBeAsked(m));
-        return leader.filter(_ -> canAsk)
-                .map(node -> LeaderNeeds.addTo(
+        return leader.filter(_ -> canAsk);
+    }
+
+    private List<VaultView> vaults(Optional<NodeAddress> leader) {
+        List<VaultView> own = ownVaults.get();
+        if (own.isEmpty() || leader.isEmpty()) {
+            return own;
+        }
+        Callable<List<VaultView>> ask = () -> {
+            try {
+                return restClients.apply(leader.get().rest()).vaults();
+            } catch (ApiException _) {
+                return own;
+            }
+        };
+        return callAll(List.of(Map.entry(own, ask))).stream().findFirst().orElse(own);
+    }
+
+    private List<StatusView.Need> needs(Optional<NodeAddress> leader) {
+        List<StatusView.Need> own = healthCollector.needs();
+        return leader.map(node -> LeaderNeeds.addTo(
                         own,
                         node.id(),
                         executor.submit(
@@ -455,7 +482,11 @@ public final class StatusService {
         List<String> notes = new ArrayList<>();
         if (state.hasOneSite()) {
             notes.add(
-                    "UNPROTECTED: this cluster has one site, and its backups are lost with it. Next: holdfast site add dr --host HOST");
+                    "UNPROTECTED: this cluster has one site, and %s lost with it. Next: holdfast site add dr --host HOST"
+                            .formatted(
+                                    state.resources(Resource.Type.VAULT).isEmpty()
+                                            ? "its backups are"
+                                            : "what no vault has is"));
         }
         state.abandonedSite()
                 .ifPresent(a -> notes.add(

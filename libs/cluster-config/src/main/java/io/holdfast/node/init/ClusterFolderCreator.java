@@ -249,7 +249,8 @@ public final class ClusterFolderCreator {
                         PolicyResource.USUAL_SHRINK,
                         Optional.empty(),
                         false,
-                        Optional.of(DEFAULT_CRITICAL_RPO))
+                        Optional.of(DEFAULT_CRITICAL_RPO),
+                        Optional.empty())
                 .toResource(newId()));
         resources.add(new GroupResource(DEFAULT_GROUP, "nightly", "keep-35-days", "backup-media").toResource(newId()));
         resources.add(new OperatorResource(

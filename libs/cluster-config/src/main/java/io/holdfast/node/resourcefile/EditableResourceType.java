@@ -8,6 +8,7 @@ import static io.holdfast.node.resourcefile.ResourceField.required;
 import io.holdfast.node.init.ClusterFolderCreator;
 import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.BooleanParser;
+import io.holdfast.standard.BucketLocation;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
 import io.holdfast.standard.FormatException;
@@ -17,6 +18,7 @@ import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.ReplicationResource;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.ResourceFields;
+import io.holdfast.standard.VaultResource;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -81,6 +83,10 @@ public enum EditableResourceType {
                     "rto",
                     "TIME",
                     "Recovery time objective, as in 1h. 'client list' shows the time measured in actual restores."),
+            optional(
+                    PolicyResource.COPIES,
+                    "N",
+                    "How many sites and vaults should have a backup six hours after its end. Fewer need attention."),
             optional(
                     "maxShrink",
                     "PERCENT",
@@ -149,6 +155,28 @@ public enum EditableResourceType {
                     "exclude",
                     "PATTERN...",
                     "Exclude matching paths on all its clients. A client's own patterns come after these, so its ! includes again. May be repeated.")),
+    VAULT(
+            Resource.Type.VAULT,
+            "vaults",
+            "Vaults: further copies of the backups, outside both sites.",
+            "offsite --keep 'P35D, monthly 12'",
+            required(
+                    "location",
+                    "LOCATION",
+                    "s3://BUCKET/PREFIX, azure://ACCOUNT/CONTAINER/PREFIX, or a folder on the active site's leader."),
+            optional(
+                    "keep",
+                    "RETENTION",
+                    "Its own retention. A backup gets its date when it is copied, and nothing shortens that. Default: P35D."),
+            optional("groups", "GROUPS", "Take only the clients of these groups, as in sales,web. Default: all."),
+            optional("removable", BOOLEAN_LABEL, "Disks take turns at its folder, and may be away."),
+            optional("rate", "SIZE", "Rate limit per second, as in 50MB or 400Mbit. Default: no limit."),
+            optional(
+                    "endpoint",
+                    "URL",
+                    "For a bucket: the server, as in https://s3.example.com. Default: Amazon's or Microsoft's."),
+            optional("region", "REGION", "For s3://: the region. Default: us-east-1."),
+            optional("ca", ResourceField.FILE_LABEL, "For a bucket: the certificates to trust, as PEM.")),
     CLIENT(
             Resource.Type.CLIENT,
             "clients",
@@ -454,6 +482,12 @@ public enum EditableResourceType {
                 info.computeIfPresent("drAddress", (_, address) -> withAgentPort(address));
             }
             case POLICY -> info.putIfAbsent("greenAt", PolicyResource.GreenAt.DR_DATA.word());
+            case VAULT -> {
+                set.remove(REGION_KEY); // it is the bucket's
+                old.map(vault -> vault.info().get(VaultResource.SEALED_KEY))
+                        .filter(_ -> BucketLocation.isLocation(info.getOrDefault("location", "")))
+                        .ifPresent(key -> info.put(VaultResource.SEALED_KEY, key));
+            }
             case REPLICATION -> {
                 String remote = info.remove("remote");
                 if (remote == null) {

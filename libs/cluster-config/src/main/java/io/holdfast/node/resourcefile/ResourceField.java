@@ -19,6 +19,9 @@ public record ResourceField(
         String key, String label, boolean required, Optional<Resource.Type> referencedType, String description) {
     public static final String BOOLEAN_LABEL = "true|false";
 
+    /** The label of a text that a command reads from a file. */
+    public static final String FILE_LABEL = "FILE";
+
     static ResourceField required(String key, String label, String description) {
         return new ResourceField(key, label, true, Optional.empty(), description);
     }
@@ -38,6 +41,10 @@ public record ResourceField(
 
     public boolean isBoolean() {
         return label.equals(BOOLEAN_LABEL);
+    }
+
+    public boolean isFile() {
+        return label.equals(FILE_LABEL);
     }
 
     public boolean isList() {

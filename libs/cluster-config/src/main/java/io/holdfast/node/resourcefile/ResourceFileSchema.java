@@ -44,7 +44,7 @@ public final class ResourceFileSchema {
                 required.add(field.key());
             }
         }
-        properties.put("region", Map.of("description", "Region or department.", "type", "string"));
+        properties.putIfAbsent("region", Map.of("description", "Region or department.", "type", "string"));
         properties.put("notes", Map.of("description", "Free fields: a text for each name.", "type", "object"));
         Map<String, Object> entry = new LinkedHashMap<>();
         entry.put("type", "object");

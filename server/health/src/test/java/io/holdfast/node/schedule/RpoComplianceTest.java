@@ -53,6 +53,7 @@ class RpoComplianceTest {
                                 PolicyResource.USUAL_SHRINK,
                                 Optional.empty(),
                                 false,
+                                Optional.empty(),
                                 Optional.empty())
                         .toResource(new UUID(0x70, 1)));
     }

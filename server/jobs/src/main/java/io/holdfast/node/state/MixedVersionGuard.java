@@ -4,6 +4,7 @@ import io.holdfast.node.api.ApiException;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.PlanResource;
+import io.holdfast.standard.PolicyResource;
 import io.holdfast.standard.Release;
 import io.holdfast.standard.Resource;
 import io.holdfast.standard.UndoCopy;
@@ -52,6 +53,11 @@ public final class MixedVersionGuard {
                 && put.resource().type() == Resource.Type.CLIENT
                 && put.resource().info().containsKey(ClientResource.CONTINUOUS_KEY)) {
             requireRelease(V0_5, "continuous protection");
+        }
+        if (command instanceof StateCommand.PutResource put
+                && put.resource().type() == Resource.Type.POLICY
+                && put.resource().info().containsKey(PolicyResource.COPIES)) {
+            requireRelease(V0_5, "'copies' in a policy");
         }
         if (command instanceof StateCommand.PutResource put && hasNewPlanFeatures(put)) {
             requireRelease(

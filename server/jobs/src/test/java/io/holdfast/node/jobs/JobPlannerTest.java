@@ -350,6 +350,7 @@ class JobPlannerTest {
                         PolicyResource.USUAL_SHRINK,
                         Optional.empty(),
                         false,
+                        Optional.empty(),
                         Optional.empty())
                 .toResource(new UUID(0x70, 1)));
         JobRecord job = cluster.backup(TestCluster.CRIT, 1);

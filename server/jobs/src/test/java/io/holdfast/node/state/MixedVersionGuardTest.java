@@ -38,6 +38,23 @@ class MixedVersionGuardTest {
     }
 
     @Test
+    void aNumberOfCopiesWaitsForTheLastNode() {
+        Resource policy = new Resource(
+                new UUID(7, 7),
+                "",
+                "",
+                "gold",
+                Resource.Type.POLICY,
+                Map.of("copies", "3"),
+                Optional.empty(),
+                Map.of());
+        MixedVersionGuard guard = new MixedVersionGuard(() -> Map.of("d1", "0.4.0"));
+        assertThatThrownBy(() -> guard.requireSupported(new StateCommand.PutResource(policy, StateCommand.ANY_VERSION)))
+                .hasMessageContaining("'copies' in a policy: it needs 0.5");
+        guard.requireSupported(new StateCommand.PutResource(policy.withInfo(Map.of()), StateCommand.ANY_VERSION));
+    }
+
+    @Test
     void anUndoCopyWaitsForTheLastNode() {
         UUID id = new UUID(7, 7);
         StateQueries queries = TestCluster.create().lookup();

@@ -46,6 +46,7 @@ import io.holdfast.node.api.StorageView;
 import io.holdfast.node.api.StoreForecast;
 import io.holdfast.node.api.SuspendedView;
 import io.holdfast.node.api.SwitchoverView;
+import io.holdfast.node.api.VaultView;
 import io.holdfast.node.api.VerificationView;
 import io.holdfast.node.init.AgentCertIssuer;
 import io.holdfast.standard.ClientResource;
@@ -112,6 +113,9 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
         this.role = role;
         this.writable = writable;
     }
+
+    /** The vaults in its status. */
+    public volatile List<VaultView> vaults = List.of();
 
     /** What needs somebody. */
     public volatile List<StatusView.Need> needs = List.of();
@@ -197,7 +201,8 @@ public final class FakeNodeApi implements CoreApi, CatalogApi, HistoryApi {
                                 "client crit", "wrong-identity", 2, NOON, "somebody else answered")),
                         null,
                         null,
-                        null));
+                        null,
+                        vaults));
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.holdfast.node.console.backups;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.CatalogApi;
 import io.holdfast.node.api.ClientView;
+import io.holdfast.node.api.Copies;
 import io.holdfast.node.api.HistoryApi;
 import io.holdfast.node.api.HistoryView;
 import io.holdfast.node.api.HoldView;
@@ -150,6 +151,11 @@ public record ClientPage(
 
     private static boolean isReplicated(PieceView backup) {
         return backup.protection() == Protection.DR_PROTECTED && backup.keptAt().size() == 2;
+    }
+
+    /** Names the vaults that have a backup, or may; empty if there are none. */
+    public String vaultsLabel(PieceView backup) {
+        return Copies.of(backup).map(Copies::vaultWords).orElse("");
     }
 
     public String locationLabel(PieceView backup) {

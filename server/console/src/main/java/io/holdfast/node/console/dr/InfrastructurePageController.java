@@ -15,6 +15,7 @@ import io.micronaut.http.HttpResponse;
 import io.micronaut.http.annotation.Get;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 
 /** Serves the pages for nodes, stores and catalogs. */
@@ -59,6 +60,7 @@ class InfrastructurePageController {
                 "dr/storage",
                 new StoragePage(
                         request.status().stores(),
+                        Objects.requireNonNullElse(request.status().vaults(), List.of()),
                         request.status().needs(),
                         devices,
                         gc,

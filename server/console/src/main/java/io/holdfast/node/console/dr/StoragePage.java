@@ -9,6 +9,7 @@ import io.holdfast.node.api.Sizes;
 import io.holdfast.node.api.StatusView.Need;
 import io.holdfast.node.api.StatusView.Store;
 import io.holdfast.node.api.StoreForecast;
+import io.holdfast.node.api.VaultView;
 import io.holdfast.node.console.AnswerOrError;
 import io.holdfast.web.page.PageFormat;
 import java.util.ArrayList;
@@ -28,6 +29,7 @@ import java.util.Set;
  */
 public record StoragePage(
         List<Store> stores,
+        List<VaultView> vaults,
         List<Need> problems,
         AnswerOrError<List<ResourceView>> devices,
         AnswerOrError<GcView> gc,
@@ -43,6 +45,9 @@ public record StoragePage(
             "disk",
             "bucket",
             "bucket-unlocked",
+            "vault-fails",
+            "vault-behind",
+            "one-copy",
             "device-elsewhere",
             "index",
             "not-shipped",
@@ -85,6 +90,17 @@ public record StoragePage(
                 usage,
                 (stores.size() > 1 ? "That is the store with the least free space. " : "")
                         + "Verified monthly. No errors found.");
+    }
+
+    /** Returns the tone of a vault's badge. */
+    public String tone(VaultView vault) {
+        if (vault.state() == VaultView.State.FAILING) {
+            return "bad";
+        }
+        return vault.state() == VaultView.State.UNKNOWN
+                        || problems.stream().anyMatch(n -> n.subject().equals("vault " + vault.name()))
+                ? "warn"
+                : vault.state() == VaultView.State.BUSY ? "live" : "good";
     }
 
     public boolean hasProblem(String kind) {

@@ -42,7 +42,7 @@ class AdminReportTest {
                 List.of(clients),
                 days,
                 List.of(),
-                new AdminReport.Cluster("local", null, 1_000L, null, List.of(), List.of()),
+                new AdminReport.Cluster("local", null, 1_000L, null, List.of(), List.of(), List.of()),
                 null);
     }
 

@@ -124,6 +124,7 @@ class OverviewPageTest {
                 List.of(),
                 null,
                 null,
+                null,
                 null);
         return new OverviewPage(
                 status,
