@@ -1,37 +1,36 @@
 package io.holdfast.chaos.bench;
 
-import io.holdfast.drill.process.CliDriver.CommandFailed;
-import io.holdfast.drill.process.AotTraining;
-import java.util.ArrayList;
-import io.holdfast.chunk.bucket.Bucket;
-import io.holdfast.standard.BucketLocation;
-import io.holdfast.chunk.folder.BucketRecovery;
-import io.holdfast.chunk.bucket.BucketSettings;
-import java.util.concurrent.Callable;
+import io.holdfast.chaos.fault.FaultUnavailable;
+import io.holdfast.chaos.fault.LoopbackDelay;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.drill.process.ClusterProcesses;
-import java.time.Duration;
-import java.nio.file.Files;
+import io.holdfast.chunk.bucket.Bucket;
+import io.holdfast.chunk.bucket.BucketSettings;
+import io.holdfast.chunk.folder.BucketRecovery;
 import io.holdfast.chunk.folder.FolderChunkStore;
-import java.io.IOException;
-import java.time.Instant;
+import io.holdfast.drill.process.AotTraining;
+import io.holdfast.drill.process.CliDriver.CommandFailed;
+import io.holdfast.drill.process.ClusterProcesses;
+import io.holdfast.drill.process.ProgramCommandLines;
+import io.holdfast.drill.tree.TreeMutator;
+import io.holdfast.node.api.PreflightView;
+import io.holdfast.objectstore.S3Server;
+import io.holdfast.standard.BucketLocation;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
+import io.holdfast.standard.Site;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.nio.file.Path;
-import io.holdfast.node.api.PreflightView;
-import io.holdfast.drill.process.ProgramCommandLines;
-import io.holdfast.standard.Site;
 import java.util.SplittableRandom;
-import io.holdfast.drill.tree.TreeMutator;
-import java.net.URI;
 import java.util.UUID;
-
-import io.holdfast.chaos.fault.FaultUnavailable;
-import io.holdfast.chaos.fault.LoopbackDelay;
-import io.holdfast.objectstore.S3Server;
+import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -69,7 +68,8 @@ public final class VaultBench implements Callable<Integer> {
         }
         AotTraining.prepare(PlanOperator::tell);
         try (BenchCluster cluster = BenchCluster.start("p2-small", null);
-                S3Server minio = S3Server.minio(Files.createDirectory(cluster.folder().resolve("minio")));
+                S3Server minio =
+                        S3Server.minio(Files.createDirectory(cluster.folder().resolve("minio")));
                 LoopbackDelay _ = new LoopbackDelay(URI.create(minio.endpoint()).getPort(), ONE_WAY);
                 ClusterProcesses agents = new ClusterProcesses(cluster.folder().resolve("agent-logs"), () -> {})) {
             Run run = new Run(new PlanOperator(cluster, figures), minio);
@@ -112,8 +112,9 @@ public final class VaultBench implements Callable<Integer> {
         }
 
         private void restic(String words) throws IOException {
-            operator.sh("export RESTIC_PASSWORD=bench RESTIC_FROM_PASSWORD=bench AWS_SHARED_CREDENTIALS_FILE=%s; restic -q --cache-dir cache %s"
-                    .formatted(minio.keyFile(), words));
+            operator.sh(
+                    "export RESTIC_PASSWORD=bench RESTIC_FROM_PASSWORD=bench AWS_SHARED_CREDENTIALS_FILE=%s; restic -q --cache-dir cache %s"
+                            .formatted(minio.keyFile(), words));
         }
 
         private double timeRestic() throws IOException {
@@ -125,30 +126,43 @@ public final class VaultBench implements Callable<Integer> {
 
         private void addVault(String name) throws BenchFailed {
             operator.holdfast(
-                    "vault", "add", name, "s3://backups/" + name, "--endpoint", minio.endpoint(), "--credentials", minio.keyFile().toString());
+                    "vault",
+                    "add",
+                    name,
+                    "s3://backups/" + name,
+                    "--endpoint",
+                    minio.endpoint(),
+                    "--credentials",
+                    minio.keyFile().toString());
         }
 
         private JsonView view(String vault) throws BenchFailed {
-            return Json.parse(operator.holdfast("vault", "show", vault, "--json")).view();
+            return Json.parse(operator.holdfast("vault", "show", vault, "--json"))
+                    .view();
         }
 
         private double awaitBackups(String vault, int count) throws Exception {
-            return operator.timeOf("the copy", () -> view(vault).get("disks").list().stream().anyMatch(disk -> disk.intValue("backups") == count));
+            return operator.timeOf(
+                    "the copy",
+                    () -> view(vault).get("disks").list().stream().anyMatch(disk -> disk.intValue("backups") == count));
         }
 
         private void compare(String name, double holdfast, double restic) {
             operator.figure("%s: %.2f s, restic %.2f s", name, holdfast, restic);
-            rows.add(new BenchResultRow(name + ", as a share of restic's time", 100 * holdfast / restic, 50, "%", "", List.of()));
+            rows.add(new BenchResultRow(
+                    name + ", as a share of restic's time", 100 * holdfast / restic, 50, "%", "", List.of()));
         }
 
         boolean measure(ClusterProcesses agents) throws Exception {
             write("first", megabytes);
             operator.commands.addClient(CLIENT, tree, "--address", "127.10.11.22:3456");
             agents.start("agent", programs.agent(CLIENT + "-local"), operator.cluster.folder());
-            operator.await("the agent", () -> agents.logTail("agent", 100).toString().contains("listens on"));
+            operator.await(
+                    "the agent", () -> agents.logTail("agent", 100).toString().contains("listens on"));
             operator.backUp(List.of(CLIENT));
             restic("-r repository init");
-            restic("-r s3:%s/backups/restic init --from-repo repository --copy-chunker-params".formatted(minio.endpoint()));
+            restic("-r s3:%s/backups/restic init --from-repo repository --copy-chunker-params"
+                    .formatted(minio.endpoint()));
             ProcessHandle leader = NodeMemory.server(programs, "l1");
             double heapBefore = NodeMemory.heapMegabytes(leader);
 
@@ -168,7 +182,8 @@ public final class VaultBench implements Callable<Integer> {
                 theirs.add(timeRestic());
                 operator.startClock();
                 UUID job = operator.commands.startBackup(CLIENT).id();
-                double ended = operator.timeOf("the backup", () -> operator.commands.job(job).state().succeeded());
+                double ended = operator.timeOf(
+                        "the backup", () -> operator.commands.job(job).state().succeeded());
                 ours.add(awaitBackups("offsite", night + 1) - ended);
             }
             compare("a nightly copy", Percentile.of(ours, 50), Percentile.of(theirs, 50));
@@ -179,10 +194,13 @@ public final class VaultBench implements Callable<Integer> {
         private void failOverWhileCopying() throws Exception {
             operator.await("protection", () -> operator.commands.status().unprotectedPieces() == 0);
             addVault("second");
-            var _ = operator.timeOf("half of the copy", () -> view("second").get("sentBytes").number().longValue() > megabytes * 500_000L);
+            var _ = operator.timeOf(
+                    "half of the copy",
+                    () -> view("second").get("sentBytes").number().longValue() > megabytes * 500_000L);
             long atLocal = view("second").get("sentBytes").number().longValue();
             operator.cluster.kill(operator.cluster.nodes(Site.LOCAL));
-            var _ = operator.timeOf("the pre-flight", () -> operator.commands.preflight().verdict() == PreflightView.Verdict.ALLOWED);
+            var _ = operator.timeOf(
+                    "the pre-flight", () -> operator.commands.preflight().verdict() == PreflightView.Verdict.ALLOWED);
             operator.commands.failover();
             var _ = awaitBackups("second", NIGHTS + 1);
             long atDr = view("second").get("sentBytes").number().longValue();
@@ -190,15 +208,23 @@ public final class VaultBench implements Callable<Integer> {
             var _ = BucketRecovery.fetchInto(
                     fetched,
                     BucketSettings.forAccess(
-                            BucketLocation.parse("s3://backups/second"), Optional.of(minio.endpoint()), "us-east-1", Optional.of(minio.keyFile()), Optional.empty()),
+                            BucketLocation.parse("s3://backups/second"),
+                            Optional.of(minio.endpoint()),
+                            "us-east-1",
+                            Optional.of(minio.keyFile()),
+                            Optional.empty()),
                     Instant.MAX,
                     Bucket.Opener.INSTALLED);
             List<ChunkStore.TailEntry> frames = FolderChunkStore.readInventory(fetched);
-            long twice = frames.size() - frames.stream().map(ChunkStore.TailEntry::id).distinct().count();
-            rows.add(new BenchResultRow("chunks that have arrived twice across a failover", twice, 0, "", "", List.of()));
+            long twice = frames.size()
+                    - frames.stream().map(ChunkStore.TailEntry::id).distinct().count();
+            rows.add(new BenchResultRow(
+                    "chunks that have arrived twice across a failover", twice, 0, "", "", List.of()));
             operator.figure(
                     "across the failover: local had begun to send %.0f MB, DR has sent %.0f MB, and the vault has %.0f MB",
-                    atLocal / 1e6, atDr / 1e6, frames.stream().mapToLong(ChunkStore.TailEntry::frameBytes).sum() / 1e6);
+                    atLocal / 1e6,
+                    atDr / 1e6,
+                    frames.stream().mapToLong(ChunkStore.TailEntry::frameBytes).sum() / 1e6);
         }
     }
 }

@@ -1,9 +1,9 @@
 package io.holdfast.chaos.fault;
 
-import java.time.Duration;
-import java.io.IOException;
-import java.util.List;
 import io.holdfast.drill.process.SystemCommand;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
 
 /** Delays the packets to and from one port of this process's network namespace, which should be one of its own. */
 public final class LoopbackDelay implements AutoCloseable {
@@ -21,7 +21,19 @@ public final class LoopbackDelay implements AutoCloseable {
 
     private void changeRules(String verb) throws IOException {
         for (String end : List.of("--sport", "--dport")) {
-            SystemCommand.runCheckedInNamespace(pid, "iptables", verb, "INPUT", "-p", "tcp", end, "" + port, "-j", "NFQUEUE", "--queue-num", "" + QUEUE);
+            SystemCommand.runCheckedInNamespace(
+                    pid,
+                    "iptables",
+                    verb,
+                    "INPUT",
+                    "-p",
+                    "tcp",
+                    end,
+                    "" + port,
+                    "-j",
+                    "NFQUEUE",
+                    "--queue-num",
+                    "" + QUEUE);
         }
     }
 

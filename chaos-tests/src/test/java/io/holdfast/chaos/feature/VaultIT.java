@@ -1,26 +1,25 @@
 package io.holdfast.chaos.feature;
 
-import java.util.stream.Collectors;
-import java.nio.file.Files;
-import io.holdfast.node.api.JobView;
-import io.holdfast.standard.Json;
-import java.util.LinkedHashMap;
-import java.util.List;
-import java.util.Map;
-import java.nio.file.Path;
-import java.util.Set;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.holdfast.drill.tree.TreeComparer;
 import io.holdfast.drill.tree.TreeDigest;
 import io.holdfast.drill.tree.TreeMutator;
-import java.util.UUID;
-
-import static org.assertj.core.api.Assertions.assertThat;
-
+import io.holdfast.node.api.JobView;
 import io.holdfast.objectstore.S3Server;
+import io.holdfast.standard.Json;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** Vaults in MinIO and on removable disks, through the loss of both sites. */
 class VaultIT {
@@ -42,7 +41,8 @@ class VaultIT {
 
     private static Set<UUID> shownIn(SmallCluster cluster, String vault) {
         return Json.parse(cluster.says(0, "backups", "--json")).view().list().stream()
-                .filter(row -> List.of(row.get("optional").string("copies").split(",")).contains(vault))
+                .filter(row ->
+                        List.of(row.get("optional").string("copies").split(",")).contains(vault))
                 .map(row -> row.uuid("piece"))
                 .collect(Collectors.toSet());
     }
@@ -51,9 +51,21 @@ class VaultIT {
         Path target = temp.resolve("extracted-" + UUID.randomUUID());
         RecoverIT.bare(
                 0,
-                Stream.concat(Stream.of("extract", backup, "--target", target, "--passphrase-file", cluster.passphrase, "--store"), Stream.of(store))
+                Stream.concat(
+                                Stream.of(
+                                        "extract",
+                                        backup,
+                                        "--target",
+                                        target,
+                                        "--passphrase-file",
+                                        cluster.passphrase,
+                                        "--store"),
+                                Stream.of(store))
                         .toArray());
-        assertThat(new TreeComparer(0, 0).compare(trees.get(backup), TreeDigest.of(target)).differences()).isEmpty();
+        assertThat(new TreeComparer(0, 0)
+                        .compare(trees.get(backup), TreeDigest.of(target))
+                        .differences())
+                .isEmpty();
     }
 
     private static void awaitVault(SmallCluster cluster, String name) {
@@ -68,7 +80,18 @@ class VaultIT {
             String endpoint = minio.endpoint();
             Object[] store = {LOCATION, "--endpoint", endpoint, "--credentials", minio.keyFile()};
             UUID expired = backUp(cluster);
-            cluster.says(0, "vault", "add", "offsite", LOCATION, "--endpoint", endpoint, "--credentials", minio.keyFile().toString(), "--keep", "P2D");
+            cluster.says(
+                    0,
+                    "vault",
+                    "add",
+                    "offsite",
+                    LOCATION,
+                    "--endpoint",
+                    endpoint,
+                    "--credentials",
+                    minio.keyFile().toString(),
+                    "--keep",
+                    "P2D");
             var _ = backUp(cluster);
             awaitVault(cluster, "offsite");
             assertThat(cluster.holdfast.execute("status").out()).contains("local, dr, offsite\n");
@@ -83,7 +106,8 @@ class VaultIT {
 
             cluster.processes.kill(List.of("d1"));
             Path home = cluster.folder.resolve("cluster");
-            for (String lost : List.of("nodes/l1", "nodes/d1", "operator", "ca", "root", "resources.json", "mbr.json")) {
+            for (String lost :
+                    List.of("nodes/l1", "nodes/d1", "operator", "ca", "root", "resources.json", "mbr.json")) {
                 SmallCluster.deleteTree(home.resolve(lost));
             }
             assertThat(minio.deleteAllThatItsKeyCan()).isPositive();
@@ -94,7 +118,16 @@ class VaultIT {
             RecoverIT.bare(
                     0,
                     Stream.concat(
-                                    Stream.of("recover", "--dir", home, "--node", "d1", "--yes", "--passphrase-file", cluster.passphrase, "--store"),
+                                    Stream.of(
+                                            "recover",
+                                            "--dir",
+                                            home,
+                                            "--node",
+                                            "d1",
+                                            "--yes",
+                                            "--passphrase-file",
+                                            cluster.passphrase,
+                                            "--store"),
                                     Stream.of(store))
                             .toArray());
             cluster.launch.startServer("d1");
@@ -116,7 +149,9 @@ class VaultIT {
                 cluster.sh("umount usb");
 
                 UUID second = backUp(cluster);
-                cluster.await(() -> cluster.holdfast.execute("status").out(), status -> status.contains("shelf last written"));
+                cluster.await(
+                        () -> cluster.holdfast.execute("status").out(),
+                        status -> status.contains("shelf last written"));
                 assertThat(shownIn(cluster, "shelf")).containsExactly(first);
                 assertThat(shelf).isEmptyDirectory();
 
@@ -124,13 +159,19 @@ class VaultIT {
                 cluster.says(0, "vault", "prepare", "shelf");
                 cluster.await(() -> shownIn(cluster, "shelf"), shown -> shown.contains(second));
                 cluster.says(0, "vault", "check", "shelf");
-                assertThat(Json.parse(cluster.says(0, "vault", "show", "shelf", "--json")).view().get("disks").list()).hasSize(2);
+                assertThat(Json.parse(cluster.says(0, "vault", "show", "shelf", "--json"))
+                                .view()
+                                .get("disks")
+                                .list())
+                        .hasSize(2);
                 assertExtracted(cluster, first, cluster.folder.resolve("a"));
                 assertExtracted(cluster, second, shelf);
 
-                cluster.sh("dd if=/dev/zero of=cluster/nodes/l1/data/store/packs/0000000001.pack bs=1M seek=2 count=1 conv=notrunc,fsync");
+                cluster.sh(
+                        "dd if=/dev/zero of=cluster/nodes/l1/data/store/packs/0000000001.pack bs=1M seek=2 count=1 conv=notrunc,fsync");
                 cluster.restoresTo(second, trees.get(second), "repaired");
-                cluster.await(() -> cluster.holdfast.execute("status").out(), status -> status.contains("from vault shelf"));
+                cluster.await(
+                        () -> cluster.holdfast.execute("status").out(), status -> status.contains("from vault shelf"));
             } finally {
                 cluster.sh("umount -l usb a b || true");
             }

@@ -1,14 +1,12 @@
 package io.holdfast.chaos.lifecycle;
 
-import java.util.EnumMap;
-import java.util.LinkedHashSet;
-import io.holdfast.standard.Site;
-
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.MissingNode;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -186,26 +184,48 @@ final class Checks {
     /** Checks that the vault gets every backup, and that in the end it alone gives those of files, expired ones too. */
     void vault(List<LiveClient> clients, boolean last) throws Exception {
         for (LiveClient live : clients) {
-            List<Backup> due = live.client.kept().stream().filter(backup -> !backup.imported && !backup.nameless).toList();
-            boolean isThere = run.hasViolated(live, "vault") || run.check(live, "vault", _ -> Commands.retry(Commands.PATIENCE, () -> {
-                Set<String> shown = run.commands.json("backups", "--client", live.name(), "--limit", 1000)
-                        .valueStream()
-                        .filter(row -> row.at("/optional/copies").asText().contains(LiveCluster.VAULT))
-                        .map(row -> row.path("piece").asText())
-                        .collect(Collectors.toSet());
-                for (Backup backup : due) {
-                    Commands.require(shown.contains(live.idOf(backup)), backup + " is not in the vault: " + run.commands.must("vault", "list").out());
-                }
-                return shown;
-            }));
+            List<Backup> due = live.client.kept().stream()
+                    .filter(backup -> !backup.imported && !backup.nameless)
+                    .toList();
+            boolean isThere = run.hasViolated(live, "vault")
+                    || run.check(
+                            live,
+                            "vault",
+                            _ -> Commands.retry(Commands.PATIENCE, () -> {
+                                Set<String> shown = run.commands
+                                        .json("backups", "--client", live.name(), "--limit", 1000)
+                                        .valueStream()
+                                        .filter(row -> row.at("/optional/copies")
+                                                .asText()
+                                                .contains(LiveCluster.VAULT))
+                                        .map(row -> row.path("piece").asText())
+                                        .collect(Collectors.toSet());
+                                for (Backup backup : due) {
+                                    Commands.require(
+                                            shown.contains(live.idOf(backup)),
+                                            backup + " is not in the vault: "
+                                                    + run.commands
+                                                            .must("vault", "list")
+                                                            .out());
+                                }
+                                return shown;
+                            }));
             if (isThere && live.client.id.hasFiles()) {
-                vaulted.computeIfAbsent(live.client.id, _ -> new LinkedHashSet<>()).addAll(due);
+                vaulted.computeIfAbsent(live.client.id, _ -> new LinkedHashSet<>())
+                        .addAll(due);
             }
             for (Backup backup : last ? vaulted.getOrDefault(live.client.id, Set.of()) : Set.<Backup>of()) {
                 run.check(live, "vault-alone", _ -> {
                     Path target = live.emptyScratchFolder();
                     run.commands
-                            .withoutContext("extract", live.idOf(backup) + ":" + live.source(), "--store", run.cluster.vault, "--target", target, run.cluster.passphrase())
+                            .withoutContext(
+                                    "extract",
+                                    live.idOf(backup) + ":" + live.source(),
+                                    "--store",
+                                    run.cluster.vault,
+                                    "--target",
+                                    target,
+                                    run.cluster.passphrase())
                             .orFail();
                     live.requireData(target, Set.of(backup.data));
                 });

@@ -30,7 +30,7 @@ final class LiveCluster implements AutoCloseable {
     final Commands commands;
     final ClusterProcesses processes;
     final EmbeddedLauncher launch;
-    
+
     /** On another file system, as a vault must be. Both nodes reach it. */
     final Path vault = Files.createTempDirectory(Path.of("/dev/shm"), "holdfast-vault-");
 

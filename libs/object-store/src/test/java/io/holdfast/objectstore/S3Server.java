@@ -1,11 +1,9 @@
 package io.holdfast.objectstore;
 
-import software.amazon.awssdk.services.s3.model.ObjectVersion;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.holdfast.chunk.bucket.Bucket;
 import io.holdfast.chunk.bucket.BucketSettings;
-import io.holdfast.common.Waits;
 import io.holdfast.standard.BucketLocation;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -21,6 +19,7 @@ import java.util.UUID;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3Client;
+import software.amazon.awssdk.services.s3.model.ObjectVersion;
 
 /** A real S3 server in a process of its own, with the bucket {@code backups}. It checks every signature. */
 public final class S3Server implements AutoCloseable {
@@ -203,13 +202,17 @@ public final class S3Server implements AutoCloseable {
     public int deleteAllThatItsKeyCan() {
         try (S3Client s3 = client()) {
             int left = 0;
-            for (ObjectVersion object : s3.listObjectVersions(r -> r.bucket("backups")).versions()) {
+            for (ObjectVersion object :
+                    s3.listObjectVersions(r -> r.bucket("backups")).versions()) {
                 succeeds(() -> s3.putObjectRetention(r -> r.bucket("backups")
                         .key(object.key())
                         .versionId(object.versionId())
                         .bypassGovernanceRetention(true)
                         .retention(lock -> {})));
-                if (!succeeds(() -> s3.deleteObject(r -> r.bucket("backups").key(object.key()).versionId(object.versionId()).bypassGovernanceRetention(true)))) {
+                if (!succeeds(() -> s3.deleteObject(r -> r.bucket("backups")
+                        .key(object.key())
+                        .versionId(object.versionId())
+                        .bypassGovernanceRetention(true)))) {
                     s3.deleteObject(r -> r.bucket("backups").key(object.key()));
                     left++;
                 }

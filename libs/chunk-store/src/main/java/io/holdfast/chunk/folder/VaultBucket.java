@@ -27,6 +27,7 @@ final class VaultBucket extends VaultMedium {
     private static final String NOTES = VaultNote.FOLDER + "/";
 
     private final Bucket bucket;
+    private volatile boolean isProbed;
 
     /** The versions of each pack's objects, oldest first. */
     private volatile Map<Integer, List<Bucket.Item>> objects = new ConcurrentHashMap<>();
@@ -114,7 +115,10 @@ final class VaultBucket extends VaultMedium {
     /** The probe tells the bucket whether the server takes conditional writes. */
     @Override
     void bind(VaultMarker marker) throws IOException {
-        probe();
+        if (!isProbed) {
+            probe();
+            isProbed = true;
+        }
     }
 
     private static BucketObjectKey.Kind kindOf(ClusterFile file) {

@@ -1,8 +1,8 @@
 package io.holdfast.chunk.folder;
 
-import io.holdfast.standard.Site;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.FrameKind;
+import io.holdfast.standard.Site;
 import java.io.BufferedOutputStream;
 import java.io.Closeable;
 import java.io.FileOutputStream;

@@ -1,41 +1,40 @@
 package io.holdfast.chunk.folder;
 
-import java.util.ArrayList;
-import java.util.Arrays;
-import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
-import io.holdfast.chunk.bucket.Bucket;
-import java.time.temporal.ChronoUnit;
-import io.holdfast.chunk.ChunkId;
-import io.holdfast.chunk.ChunkSealer;
-import io.holdfast.chunk.ChunkStore;
-import java.time.Duration;
-import io.holdfast.standard.Epoch;
-import java.nio.file.Files;
-import io.holdfast.chunk.Frame;
-import java.util.HashMap;
-import java.io.IOException;
-import java.time.Instant;
-import java.util.stream.IntStream;
-import java.util.List;
-import java.util.Map;
-import java.util.Optional;
-import java.nio.file.Path;
-import io.holdfast.chunk.PieceHeader;
-import java.util.Set;
-import io.holdfast.standard.Site;
-import java.util.SplittableRandom;
-import java.nio.file.StandardCopyOption;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
-import java.util.UUID;
-
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.ChunkSealer;
+import io.holdfast.chunk.ChunkStore;
+import io.holdfast.chunk.Frame;
+import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.Samples;
+import io.holdfast.chunk.bucket.Bucket;
 import io.holdfast.chunk.bucket.MemoryBucket;
+import io.holdfast.standard.Epoch;
+import io.holdfast.standard.Site;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -72,7 +71,9 @@ class VaultTest {
     }
 
     private VaultMedium medium() {
-        return place == Place.FOLDER ? VaultMedium.of(folder()) : VaultMedium.of(bucket, MemoryBucket.SETTINGS.location());
+        return place == Place.FOLDER
+                ? VaultMedium.of(folder())
+                : VaultMedium.of(bucket, MemoryBucket.SETTINGS.location());
     }
 
     private void prepare(Place where) throws IOException {
@@ -123,13 +124,14 @@ class VaultTest {
             folders.add(store(sealer.node(Samples.bytes(first, 20), chunks).frame()));
             all.addAll(chunks);
         }
-        ChunkSealer.Sealed root = sealer.node(Samples.bytes(-++backups, 20), folders);
+        ChunkSealer.Sealed root = sealer.node(Samples.bytes(- ++backups, 20), folders);
         PieceHeader sample = Samples.piece(root.reference());
         PieceHeader header = Samples.like(sample, sample.record().withPiece(new UUID(9, backups)), false);
         all.addAll(folders);
         all.addAll(List.of(store(root.frame()), store(header.frame())));
         framesOf.put(header.id(), all);
-        return VaultBackup.of(header.id(), header.record(), "series").withUntil(now.plus(Duration.ofDays(days)).truncatedTo(ChronoUnit.SECONDS));
+        return VaultBackup.of(header.id(), header.record(), "series")
+                .withUntil(now.plus(Duration.ofDays(days)).truncatedTo(ChronoUnit.SECONDS));
     }
 
     private static void commit(VaultWriter writer, VaultBackup backup) throws IOException {
@@ -164,17 +166,25 @@ class VaultTest {
         Path store = folder();
         if (place != Place.FOLDER) {
             store = temp.resolve("fetched" + readers++);
-            assertThat(BucketRecovery.fetchInto(store, MemoryBucket.SETTINGS, Instant.MAX, _ -> bucket).problems()).isEmpty();
+            assertThat(BucketRecovery.fetchInto(store, MemoryBucket.SETTINGS, Instant.MAX, _ -> bucket)
+                            .problems())
+                    .isEmpty();
         }
-        return FolderChunkStore.readInventory(store).stream().map(ChunkStore.TailEntry::id).toList();
+        return FolderChunkStore.readInventory(store).stream()
+                .map(ChunkStore.TailEntry::id)
+                .toList();
     }
 
     private void assertWhole(VaultBackup... kept) throws Exception {
-        List<ChunkId> needed = Stream.of(kept).flatMap(backup -> framesOf.get(backup.header()).stream()).distinct().toList();
+        List<ChunkId> needed = Stream.of(kept)
+                .flatMap(backup -> framesOf.get(backup.header()).stream())
+                .distinct()
+                .toList();
         assertThat(inventory()).containsAll(needed);
         List<ChunkId> read = new ArrayList<>();
         VaultMedium medium = medium();
-        try (VaultReader reader = new VaultReader(medium, medium.marker(CLUSTER).orElseThrow(), temp.resolve("read" + readers++))) {
+        try (VaultReader reader =
+                new VaultReader(medium, medium.marker(CLUSTER).orElseThrow(), temp.resolve("read" + readers++))) {
             reader.read(needed, frame -> read.add(Frame.id(frame)));
         }
         assertThat(read).containsExactlyInAnyOrderElementsOf(needed);
@@ -200,7 +210,8 @@ class VaultTest {
 
         assertWhole(first, second);
         assertThat(inventory()).doesNotHaveDuplicates();
-        assertThat(VaultContents.readAll(temp.resolve("dr")).getFirst().backups()).isEqualTo(Map.of(first.id(), first.until(), second.id(), second.until()));
+        assertThat(VaultContents.readAll(temp.resolve("dr")).getFirst().backups())
+                .isEqualTo(Map.of(first.id(), first.until(), second.id(), second.until()));
     }
 
     @ParameterizedTest
@@ -272,7 +283,8 @@ class VaultTest {
             }
             Files.move(temp.resolve("local"), temp.resolve("other leader"));
             Files.move(temp.resolve("aside"), temp.resolve("local"));
-            assertThatThrownBy(() -> slow.commit(Map.of(revived.until(), List.of(header)), () -> {})).isInstanceOf(IOException.class);
+            assertThatThrownBy(() -> slow.commit(Map.of(revived.until(), List.of(header)), () -> {}))
+                    .isInstanceOf(IOException.class);
         }
         assertWhole(copy(LOCAL, revived));
     }
@@ -385,7 +397,8 @@ class VaultTest {
         assertThatThrownBy(() -> medium().prepare(new UUID(2, 2))).hasMessageContaining("another cluster");
         var _ = inventory();
         Path store = where == Place.FOLDER ? folder() : temp.resolve("fetched0");
-        assertThatThrownBy(() -> FolderChunkStore.open(store, FolderChunkStore.Options.DEFAULT)).hasMessageContaining("it is a vault");
+        assertThatThrownBy(() -> FolderChunkStore.open(store, FolderChunkStore.Options.DEFAULT))
+                .hasMessageContaining("it is a vault");
 
         Files.deleteIfExists(folder().resolve("VAULT"));
         var _ = bucket.delete("VAULT", Bucket.LATEST_VERSION);
@@ -416,12 +429,15 @@ class VaultTest {
             bucket.fails = _ -> false;
             bucket.losesAnswer = _ -> false;
             pass(random.nextInt(4));
-            epoch = random.nextInt(4) == 0 ? new Epoch(epoch.n() + 1, epoch.site().peer()) : epoch;
+            epoch = random.nextInt(4) == 0
+                    ? new Epoch(epoch.n() + 1, epoch.site().peer())
+                    : epoch;
             shown.removeIf(old -> old.until().isBefore(now));
             if (!shown.isEmpty() && step % 3 == 2) {
                 assertWhole(shown.toArray(VaultBackup[]::new));
             }
         }
-        assertThat(contents(epoch).backups()).containsKeys(shown.stream().map(VaultBackup::id).toArray(UUID[]::new));
+        assertThat(contents(epoch).backups())
+                .containsKeys(shown.stream().map(VaultBackup::id).toArray(UUID[]::new));
     }
 }

@@ -136,14 +136,14 @@ final class VaultFeeder {
             while (mayFeed()) {
                 int asked = askedChecks.get();
                 long began = System.nanoTime();
-long sent = pacer.sentBytes();
+                long sent = pacer.sentBytes();
                 boolean isOk = tryRound(asked != doneChecks);
                 doneChecks = asked;
                 retryDelay =
                         isOk ? POLL_INTERVAL : Collections.min(List.of(retryDelay.multipliedBy(2), MAX_RETRY_DELAY));
                 // Planning reads every backup, which in a large cluster must not become the leader's main work.
                 long tookMillis = sent == pacer.sentBytes() ? (System.nanoTime() - began) / 1_000_000 : 0;
-Thread.sleep(Math.min(MAX_PAUSE.toMillis(), 4 * tookMillis));
+                Thread.sleep(Math.min(MAX_PAUSE.toMillis(), 4 * tookMillis));
                 awaitWork(retryDelay, isOk);
             }
         } catch (InterruptedException _) {

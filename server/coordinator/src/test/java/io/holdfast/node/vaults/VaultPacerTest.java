@@ -1,10 +1,10 @@
 package io.holdfast.node.vaults;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-
-import static org.assertj.core.api.Assertions.assertThat;
 
 class VaultPacerTest {
     @Test
@@ -13,6 +13,7 @@ class VaultPacerTest {
         long later = System.nanoTime() + Duration.ofHours(1).toNanos();
         assertThat(pacer.reserve(8_000_000, later)).isEqualTo(Duration.ofSeconds(7));
         assertThat(pacer.reserve(2_000_000, later)).isEqualTo(Duration.ofSeconds(9));
-        assertThat(new VaultPacer(Optional.empty(), () -> false).reserve(8_000_000, later)).isZero();
+        assertThat(new VaultPacer(Optional.empty(), () -> false).reserve(8_000_000, later))
+                .isZero();
     }
 }

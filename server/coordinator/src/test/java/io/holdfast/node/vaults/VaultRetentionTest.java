@@ -1,21 +1,21 @@
 package io.holdfast.node.vaults;
 
-import java.util.ArrayList;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.holdfast.chunk.ChunkId;
+import io.holdfast.chunk.folder.VaultBackup;
+import io.holdfast.standard.Retention;
+import io.holdfast.standard.Sha256;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.time.Instant;
 import java.util.List;
 import java.util.Map;
-import io.holdfast.standard.Retention;
 import java.util.Set;
-import io.holdfast.standard.Sha256;
-import org.junit.jupiter.api.Test;
 import java.util.UUID;
-import io.holdfast.chunk.folder.VaultBackup;
-
-import static org.assertj.core.api.Assertions.assertThat;
+import org.junit.jupiter.api.Test;
 
 class VaultRetentionTest {
     private static final Instant START = Instant.parse("2027-01-01T22:00:00Z");
@@ -33,7 +33,8 @@ class VaultRetentionTest {
     }
 
     private List<VaultBackup> due(String keep) {
-        return VaultRetention.due(Retention.parse(keep), listed, kept.values(), backup -> held.contains(backup.id()), now);
+        return VaultRetention.due(
+                Retention.parse(keep), listed, kept.values(), backup -> held.contains(backup.id()), now);
     }
 
     /** The cluster keeps three backups, and the vault deletes what has passed its date. */
@@ -51,7 +52,10 @@ class VaultRetentionTest {
     }
 
     private List<String> keptDays() {
-        return kept.values().stream().map(backup -> backup.time().toString().substring(0, 10)).sorted().toList();
+        return kept.values().stream()
+                .map(backup -> backup.time().toString().substring(0, 10))
+                .sorted()
+                .toList();
     }
 
     @Test
@@ -68,7 +72,9 @@ class VaultRetentionTest {
     void aShorterRetentionMovesNoDateAndALongerOneMovesAll() {
         runNights(10, "P35D", true);
         assertThat(due("P1D")).isEmpty();
-        assertThat(due("P60D")).hasSize(10).allMatch(backup -> backup.until().isAfter(backup.time().plus(Duration.ofDays(60))));
+        assertThat(due("P60D"))
+                .hasSize(10)
+                .allMatch(backup -> backup.until().isAfter(backup.time().plus(Duration.ofDays(60))));
     }
 
     @Test
@@ -99,6 +105,8 @@ class VaultRetentionTest {
             now = now.plus(Duration.ofDays(1));
             clean.add(backUp("files"));
         }
-        assertThat(due("monthly 2")).extracting(VaultBackup::id).containsExactly(clean.getLast().id(), clean.getFirst().id(), suspect.id());
+        assertThat(due("monthly 2"))
+                .extracting(VaultBackup::id)
+                .containsExactly(clean.getLast().id(), clean.getFirst().id(), suspect.id());
     }
 }
