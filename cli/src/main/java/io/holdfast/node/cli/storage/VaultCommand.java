@@ -333,11 +333,11 @@ public final class VaultCommand {
 
         private boolean isOver(VaultView vault) {
             long now = System.nanoTime();
-            if (vault.state() != VaultView.State.FAILING) {
+            if (vault.problem() == null) { // it stays during each new try
                 notFailingNanos = now;
             }
             return vault.state() == VaultView.State.CURRENT
-                    || now - notFailingNanos > FAILURE_GRACE.toNanos()
+                    || (vault.state() == VaultView.State.FAILING && now - notFailingNanos > FAILURE_GRACE.toNanos())
                     || (timeout != null && Duration.ofNanos(now - beganNanos).compareTo(timeout) > 0);
         }
     }

@@ -106,6 +106,7 @@ public record ActionItem(String text, String button, String page) {
                     "pool-member",
                     "storage-lost",
                     "record-not-copied" -> to("See the storage", "/storage");
+            case "vault-fails", "vault-behind", "one-copy", "few-copies" -> to("See the vaults", "/storage#vaults");
             case "unreachable" ->
                 need.subject().startsWith("catalog")
                         ? to("See the catalogs", "/catalogs")

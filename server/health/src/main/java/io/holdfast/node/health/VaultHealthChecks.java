@@ -61,8 +61,9 @@ public final class VaultHealthChecks {
         return facts;
     }
 
+    /** A failing vault is BUSY during each new try, and keeps its problem until one succeeds. */
     private static Optional<Fact> failing(VaultView vault) {
-        return vault.state() != VaultView.State.FAILING
+        return vault.problem() == null
                 ? Optional.empty()
                 : Optional.of(Fact.stated(
                         "vault-fails",
