@@ -2,8 +2,8 @@
 """Lists and restores the backups in a Holdfast store, following the standard
 in this folder.
 
-It reads folders only: buckets are out of scope, and a store that has one is
-refused.
+STORE is the folder of a store or a vault, or a downloaded or mounted copy of
+a bucket's prefix. It has no client for buckets.
 It needs Linux, Python 3.11, and the packages cryptography, argon2-cffi and
 zstandard.
 
@@ -33,11 +33,12 @@ import stat
 import struct
 import sys
 import unicodedata
+from bisect import bisect_right
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from datetime import datetime, timedelta
 from functools import cache
-from itertools import chain, islice
+from itertools import accumulate, chain, islice
 from pathlib import Path
 from typing import Any, BinaryIO, NamedTuple
 from uuid import UUID
@@ -82,6 +83,7 @@ FS_IOC_GETFLAGS, FS_IOC_SETFLAGS = (
     0x40086602,
 )  # as on x86-64 and arm64
 NONCE_0 = bytes(12)
+OBJECT_NAME = r"([0-9]{10})-([0-9]{10,})-[0-9a-f]{8}"
 
 Key = ec.EllipticCurvePrivateKey
 Location = NamedTuple(
@@ -258,9 +260,10 @@ def frame_kind(frame: bytes) -> int:
     return frame[5]
 
 
-def read_index(path: Path, incarnation: bytes | None) -> list[Location] | None:
+def parse_index(
+    index: bytes, pack: int, incarnation: bytes | None
+) -> list[Location] | None:
     """Returns None unless the index is valid."""
-    index = path.read_bytes()
     if (
         len(index) < 80
         or index[:4] != b"HFIX"
@@ -273,7 +276,7 @@ def read_index(path: Path, incarnation: bytes | None) -> list[Location] | None:
     require(version == 2, f"unknown index version {version}")
     if (
         len(index) != 80 + 44 * count
-        or number != int(path.stem)
+        or number != pack
         or incarnation not in (None, own_incarnation)
     ):
         return None
@@ -351,6 +354,55 @@ def read_incarnation(folder: Path) -> bytes | None:
     return UUID(found[1].decode()).bytes if found else None
 
 
+def objects(folder: Path, suffix: str) -> list[Path]:
+    """Lists a folder of a bucket's copy, newest first. A copy lacks the
+    server's times, so the round decides."""
+    rounds = {
+        path: int(found[2])
+        for path in folder.glob(f"*.{suffix}")
+        if (found := re.fullmatch(OBJECT_NAME, path.stem))
+    }
+    return sorted(rounds, key=lambda path: (rounds[path], path), reverse=True)
+
+
+def read_map(path: Path) -> tuple[Path, list[Location]]:
+    """Returns a pack's data object, and where the frames are in that."""
+    data, at = path.read_bytes(), 51
+
+    def counted(count_bytes: int, item_bytes: int = 1) -> bytes:
+        nonlocal at
+        start = at + count_bytes
+        at = start + item_bytes * int.from_bytes(data[at:start])
+        return data[start:at]
+
+    require(
+        data[:4] == b"HFPM" and sha256(data[:-32]) == data[-32:],
+        "the map is damaged",
+    )
+    version, number = struct.unpack_from(">II", data, 4)
+    require(version == 1, f"unknown map version {version}")
+    key, _, _, _ = [counted(2) for _ in range(4)]
+    stored, _, _ = [counted(4, 8) for _ in range(3)]
+    entries = parse_index(counted(4), number, None)
+    if entries is None or number != int(path.name[:10]):
+        raise Invalid("the map has no valid index of its pack")
+    require(
+        re.fullmatch(rf"packs/{OBJECT_NAME}\.pack", key.decode()),
+        "the map names no data object",
+    )
+    data_object = path.with_name(key.decode().removeprefix("packs/"))
+    require(data_object.is_file(), f"{data_object.name} is missing")
+    ranges = list(struct.iter_unpack(">II", stored))
+    starts = [start for start, _ in ranges]
+    before = [0, *accumulate(end - start for start, end in ranges)]
+
+    def in_object(entry: Location) -> Location:
+        n = bisect_right(starts, entry.offset) - 1
+        return entry._replace(offset=before[n] + entry.offset - starts[n])
+
+    return data_object, [in_object(entry) for entry in entries]
+
+
 class Frames:
     """The union of the frames of one or more stores."""
 
@@ -358,7 +410,20 @@ class Frames:
         self.copies: dict[bytes, list[tuple[Path, Location]]] = {}
         self.piece_ids: list[bytes] = []  # in the order of writing
         for folder in folders:
-            self.add_store(folder)
+            if maps := objects(folder / "packs", "map"):
+                self.add_bucket(maps)
+            elif not objects(folder / "keys", "keys"):
+                self.add_store(folder)
+
+    def add_bucket(self, newest_first: list[Path]) -> None:
+        by_pack: dict[str, list[Path]] = {}
+        for path in newest_first:
+            by_pack.setdefault(path.name[:10], []).append(path)
+        for _, maps in sorted(by_pack.items()):
+            for path in maps:
+                with reported(path, error if path == maps[-1] else warning):
+                    self.add_frames(*read_map(path))
+                    break
 
     def add_store(self, folder: Path) -> None:
         packs = (
@@ -372,8 +437,8 @@ class Frames:
         require(
             not in_bucket,
             (
-                f"{folder}: this store keeps its packs in a bucket, and this"
-                " reader reads only folders"
+                f"{folder}: this store keeps its packs in a bucket; download"
+                " or mount that, and name the folder"
             ),
         )
         numbers = sorted(
@@ -422,11 +487,16 @@ class Frames:
         index, locations = path.with_suffix(".idx"), None
         if index.exists():
             with reported(index):
-                locations = read_index(index, incarnation)
+                locations = parse_index(
+                    index.read_bytes(), int(index.stem), incarnation
+                )
         if locations is None:
             with reported(path), path.open("rb") as pack:
                 locations = list(scan(pack, stamp))
-        for location in locations or []:
+        self.add_frames(path, locations or [])
+
+    def add_frames(self, path: Path, locations: list[Location]) -> None:
+        for location in locations:
             self.copies.setdefault(location.id, []).append((path, location))
             if location.kind == PIECE:
                 self.piece_ids.append(location.id)
@@ -810,8 +880,10 @@ def recovery_slot(
     """Finds a domain's sealed recovery key, and the keyring if there is one,
     in a copy of KEYS, or else by way of the MBR and RECORD."""
 
-    def existing(*patterns: str) -> list[Path]:
+    def existing(kind: str, *patterns: str) -> list[Path]:
         return [
+            path for folder in folders for path in objects(folder / kind, kind)
+        ] + [
             path
             for pattern in patterns
             for folder in folders
@@ -822,7 +894,7 @@ def recovery_slot(
         raise Invalid(problem)
 
     for path in existing(
-        "KEYS", "packs/KEYS", "KEYS.unread-*", "packs/KEYS.unread-*"
+        "keys", "KEYS", "packs/KEYS", "KEYS.unread-*", "packs/KEYS.unread-*"
     ):
         with reported(path, warning):
             keys = checked_json(path.read_bytes().split(b"\n"), "holdfastKeys")
@@ -835,7 +907,7 @@ def recovery_slot(
         )
     with reported(mbr, fail):
         cluster_key, keyring = open_cluster_key(mbr.read_bytes(), passphrases)
-    for path in existing("RECORD", "RECORD.before"):
+    for path in existing("record", "RECORD", "RECORD.before"):
         with reported(path, warning):
             slots = recovery_slots_in_record(path.read_bytes(), cluster_key)
             if str(domain) in slots:
