@@ -23,6 +23,7 @@ import io.holdfast.standard.PoolResource;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -59,6 +60,7 @@ final class CatalogRebuild {
     private long skippedBackups;
     private boolean complete = true;
     private boolean pooled;
+    private Optional<VaultBackups> vault = Optional.empty();
 
     /** Sees each backup that has not expired, oldest first. */
     interface Visitor {
@@ -77,6 +79,12 @@ final class CatalogRebuild {
     /** Limits verification time per client, which an attacker could inflate. Unverified backups get their rows, and are reported. */
     CatalogRebuild withVerifyTimeout(Duration perClient) {
         maxNanosPerClient = perClient.toNanos();
+        return this;
+    }
+
+    /** For a vault or its copy, whose backups are in no order and need not be those of the cluster state. */
+    CatalogRebuild withVault(Optional<VaultBackups> backups) {
+        vault = backups;
         return this;
     }
 
@@ -100,7 +108,7 @@ final class CatalogRebuild {
     /** Adds the missing rows and leaves existing ones unchanged. An expired backup also gets a row, which its tombstone needs. */
     void rebuildInto(CatalogDatabase catalog, Predicate<CatalogRecord> belongs, Visitor visitor) throws IOException {
         store.damageMessages().forEach(report::addProblem);
-        Optional<PoolResource> pool = poolOfStore();
+        Optional<PoolResource> pool = poolOfStore().filter(_ -> vault.isEmpty());
         pooled = pool.isPresent();
         pool.ifPresent(of -> {
             List<String> members =
@@ -111,13 +119,20 @@ final class CatalogRebuild {
         });
         CatalogRowBuilder rows = new CatalogRowBuilder(state);
         List<ChunkId> ids = new ArrayList<>();
+        Map<ChunkId, Long> times = new HashMap<>();
         for (ChunkId id : store.pieces()) {
             report.progress("Listing backup " + (ids.size() + 1));
-            Optional<PieceHeader> header = header(id).filter(this::isNotExpiredAsUnlisted);
+            Optional<PieceHeader> header = header(id)
+                    .filter(one -> vault.isEmpty() || vault.get().admit(one))
+                    .filter(this::isNotExpiredAsUnlisted);
             if (header.isPresent()) {
                 rows.preview(header.get());
                 ids.add(id);
+                times.put(id, header.get().record().backupTimeMicros());
             }
+        }
+        if (vault.isPresent()) {
+            ids.sort(Comparator.comparingLong(id -> times.getOrDefault(id, 0L)));
         }
         for (int i = 0; i < ids.size(); i++) {
             report.progress("Reading backup " + (i + 1) + " of " + ids.size());
@@ -131,12 +146,15 @@ final class CatalogRebuild {
         for (CatalogRow row : rows.rowsWithoutFrames()) {
             if (state.expiry(row.piece()).isEmpty()) {
                 complete &= isRevoked(row);
-                report.addProblem(describe(row) + " is in the cluster state, and not in this store.");
+                vault.ifPresentOrElse(
+                        backups -> backups.addAbsent(row),
+                        () -> report.addProblem(describe(row) + " is in the cluster state, and not in this store."));
             } else if (belongs.test(row.record())) {
                 addRow(catalog, row);
             }
         }
         writeRows(catalog, batch);
+        vault.ifPresent(VaultBackups::reportCounts);
         if (!unverifiedClients.isEmpty()) {
             String clients = String.join(", ", unverifiedClients);
             report.addResult(

@@ -4,6 +4,7 @@ import io.holdfast.catalog.CatalogDatabase;
 import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.chunk.folder.FolderChunkStore;
 import io.holdfast.chunk.folder.StoreReader;
+import io.holdfast.chunk.folder.VaultMarker;
 import io.holdfast.common.BindAddressChooser;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.modeswitch.SiteRole;
@@ -79,7 +80,7 @@ final class NodeRecovery {
     private final RecoveryReport report;
     private final InstantSource clock;
     private final SecureRandom random;
-    private final Optional<Path> store;
+    private final Optional<VaultImport> vault;
     private final Optional<StateBackupFile> stateBackup;
     private final String nodeId;
     private final Site site;
@@ -87,6 +88,9 @@ final class NodeRecovery {
 
     /** The newest MBR seen so far. The supplied file may be years old. */
     private Mbr mbr;
+
+    /** The store or vault to recover from; once that is copied or fetched, the node's own store. */
+    private Optional<Path> store;
 
     private List<NodeDescription> peerDescriptions = List.of();
 
@@ -111,6 +115,11 @@ final class NodeRecovery {
         this.nodeId = resolveNodeId(mbr, request);
         this.hostChange = request.host().map(host -> new HostChange(nodeId, host, report));
         this.site = mbr.siteOf(nodeId).orElseThrow();
+        this.vault = store.filter(VaultMarker::isIn).map(folder -> new VaultImport(folder, ownStore(), nodeId, report));
+    }
+
+    private Path ownStore() {
+        return RecoveryStagingFolder.storePath(request.folder(), nodeId);
     }
 
     private static Optional<Path> findStore(Mbr mbr, RecoveryRunner.Request request) throws IOException {
@@ -185,6 +194,10 @@ final class NodeRecovery {
                             nodeId,
                             "way",
                             plan.strategy().name()));
+            if (vault.isPresent() && plan.strategy() != RecoveryPlan.Strategy.ALONE) {
+                vault.get().skip();
+                store = Optional.empty();
+            }
             switch (plan.strategy()) {
                 case JOIN -> joinActiveSite(staging, survivors, plan.peer().orElseThrow());
                 case FAIL_OVER ->
@@ -216,7 +229,11 @@ final class NodeRecovery {
             throw RecoveryPlan.refusal(
                     nodeId, "it has no storage", "Bring the store to a node that has, and omit --store here.");
         }
-        Path own = RecoveryStagingFolder.storePath(request.folder(), nodeId);
+        if (vault.isPresent()) {
+            vault.get().requireOwnFolder();
+            return;
+        }
+        Path own = ownStore();
         if (ClusterFolderLayout.isOccupied(own) && !Files.isSameFile(own, store.get())) {
             throw RecoveryPlan.refusal(
                     nodeId, own + " is not empty, and --store names another folder", "Move it away, or omit --store.");
@@ -299,7 +316,7 @@ final class NodeRecovery {
     }
 
     private void joinActiveSite(RecoveryStagingFolder staging, SurvivingNodeClient survivors, NodeDescription leader)
-            throws IOException, ConfigException {
+            throws IOException, ConfigException, InterruptedException {
         if (hostChange.isPresent()) {
             ClusterState before = survivors.readState(leader).materialize();
             hostChange.get().record(before, newIssuer(before), survivors.address(leader));
@@ -311,6 +328,7 @@ final class NodeRecovery {
         NodeConfig config = staging.write(keys, issuer.nodeIssuer(), state, settings());
         registerCredentials(issuer, state, survivors.address(leader));
         Optional<LogTail> left = stateBackup
+                .filter(_ -> store.isPresent())
                 .map(StateBackupFile::tail)
                 .filter(own -> !own.lineage().equals(active.lineage()));
         LogTail standsIn = active;
@@ -367,11 +385,10 @@ final class NodeRecovery {
     // Recovery from a store
 
     private void recoverFromStore(RecoveryStagingFolder staging, Consumer<String> confirm)
-            throws IOException, ConfigException {
+            throws IOException, ConfigException, InterruptedException {
         StateBackupFile from = stateBackup.orElseThrow(() -> RecoveryPlan.refusal(
                 nodeId,
-                "no site answers with a majority of its nodes, and there is no store at "
-                        + RecoveryStagingFolder.storePath(request.folder(), nodeId),
+                "no site answers with a majority of its nodes, and there is no store at " + ownStore(),
                 "Mount one there, or name one with --store; or start the other nodes."));
         StateRollForward rollForward = rollForward(from.tail());
         hostChange.ifPresent(to -> to.record(rollForward));
@@ -383,6 +400,9 @@ final class NodeRecovery {
                     nodeId,
                     "its site was being removed, and can no longer take over",
                     "Recover node l1 from this store, on a machine that has that one's address.");
+        }
+        if (vault.isPresent()) {
+            vault.get().requireSpace();
         }
         confirm.accept(
                 "No site answers with a majority of its nodes. Node %s continues from the cluster state as it was at %s. A site that is running but unreachable from here will be fenced."
@@ -418,6 +438,9 @@ final class NodeRecovery {
                         "nothingExpiresBefore",
                         until.toString()));
         installFoldersAndReport(staging, Optional.of(issuer), state);
+        if (vault.isPresent()) {
+            vault.get().finish();
+        }
         if (hostChange.isPresent() && mbr.has(Site.DR)) {
             report.addNextStep("site "
                     + site.peer().word()
@@ -432,7 +455,7 @@ final class NodeRecovery {
 
     private void followRecoveredNode(
             RecoveryStagingFolder staging, SurvivingNodeClient survivors, NodeDescription first)
-            throws IOException, ConfigException {
+            throws IOException, ConfigException, InterruptedException {
         LogTail tail = survivors.readState(first);
         ClusterState state = tail.materialize();
         if (first.promise().orElseThrow().n() < state.epoch().n() + RecoveryPlan.MIN_EPOCH_LEAP) {
@@ -467,18 +490,35 @@ final class NodeRecovery {
         EpochGuard.create(config.data().resolve("promise"), Collections.max(List.of(promise, epoch)));
     }
 
+    /** Copies a vault, or fetches a bucket's store, into the node's own folder. */
+    private Optional<VaultBackups> bringStore(ClusterState state) throws IOException, InterruptedException {
+        if (vault.isPresent()) {
+            VaultBackups backups = new VaultBackups(store.orElseThrow(), state, report);
+            vault.get().run(backups);
+            store = Optional.of(ownStore());
+            return Optional.of(backups);
+        }
+        if (request.bucket().isPresent()) {
+            var _ = request.bucket().get().fetchInto(ownStore());
+            store = Optional.of(ownStore());
+        }
+        return Optional.empty();
+    }
+
     /** Rebuilds the catalog from the store, and returns {@link CatalogRebuild#hasAllExpectedBackups}. */
     private boolean rebuildCatalog(
             NodeConfig config, ClusterState state, Duration timeoutPerClient, CatalogRebuild.Visitor visitor)
-            throws IOException, ConfigException {
+            throws IOException, ConfigException, InterruptedException {
+        Optional<VaultBackups> ofVault = bringStore(state);
         Path folder = store.orElseThrow();
         report.progress("Reading the indexes of " + folder);
         try (StoreReader reader = new StoreReader(folder);
                 CatalogDatabase catalog = CatalogDatabase.open(CatalogLocation.databaseConfig(config))) {
             new NodeStoreBinding(config)
                     .bind(FolderChunkStore.findIncarnation(folder).orElseThrow());
-            CatalogRebuild rebuild =
-                    new CatalogRebuild(reader, config.node(), state, report).withVerifyTimeout(timeoutPerClient);
+            CatalogRebuild rebuild = new CatalogRebuild(reader, config.node(), state, report)
+                    .withVerifyTimeout(timeoutPerClient)
+                    .withVault(ofVault);
             rebuild.rebuildInto(catalog, CatalogRebuild.rowFilter(config, state), visitor);
             return rebuild.hasAllExpectedBackups();
         }

@@ -7,6 +7,7 @@ import io.holdfast.catalog.CatalogStatus;
 import io.holdfast.chunk.Reference;
 import io.holdfast.chunk.WrongKey;
 import io.holdfast.chunk.folder.StoreReader;
+import io.holdfast.chunk.folder.VaultMarker;
 import io.holdfast.common.ErrorText;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.Sizes;
@@ -169,15 +170,19 @@ final class RecoveryDryRun {
         report.progress("Reading the indexes of " + folder);
         try (StoreReader store = new StoreReader(folder);
                 CatalogDatabase catalog = CatalogDatabase.open(CatalogDatabaseConfig.embedded(sandbox))) {
-            new CatalogRebuild(store, copy.node(), state, report).rebuildInto(catalog, _ -> true, found -> {
-                Optional.ofNullable(domains.get(found.header().domain()))
-                        .flatMap(domain -> open(found, domain))
-                        .ifPresent(newest::add);
-                if (newest.size() > samples) {
-                    newest.removeFirst();
-                }
-                return rollForward.addBackup(found);
-            });
+            Optional<VaultBackups> vault =
+                    VaultMarker.isIn(folder) ? Optional.of(new VaultBackups(folder, state, report)) : Optional.empty();
+            new CatalogRebuild(store, copy.node(), state, report)
+                    .withVault(vault)
+                    .rebuildInto(catalog, _ -> true, found -> {
+                        Optional.ofNullable(domains.get(found.header().domain()))
+                                .flatMap(domain -> open(found, domain))
+                                .ifPresent(newest::add);
+                        if (newest.size() > samples) {
+                            newest.removeFirst();
+                        }
+                        return rollForward.addBackup(found);
+                    });
             int read = 0;
             for (Sample sample : newest) {
                 read += read(store, sample) ? 1 : 0;

@@ -63,7 +63,7 @@ class NodeRecoveryTest {
         }
     }
 
-    private static void flip(Path file, int at) throws IOException {
+    static void flip(Path file, int at) throws IOException {
         byte[] bytes = Files.readAllBytes(file);
         bytes[Math.floorMod(at, bytes.length)] ^= 1;
         Files.write(file, bytes);

@@ -5,9 +5,7 @@ import io.holdfast.agent.piece.FrameSource;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.RecoveryKey;
 import io.holdfast.chunk.WrongPassphrase;
-import io.holdfast.chunk.bucket.Bucket;
-import io.holdfast.chunk.bucket.BucketSettings;
-import io.holdfast.chunk.folder.BucketRecovery;
+import io.holdfast.chunk.folder.VaultMarker;
 import io.holdfast.common.ErrorText;
 import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.node.api.ApiException;
@@ -21,21 +19,20 @@ import io.holdfast.node.api.Protection;
 import io.holdfast.node.api.RestorePointApi.Unclean;
 import io.holdfast.node.cli.selection.BackupSelection;
 import io.holdfast.node.cli.spi.RecoveryRunner;
+import io.holdfast.node.cli.support.BucketOptions;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.CommandOutput;
-import io.holdfast.node.init.ClusterFolderLayout;
+import io.holdfast.node.cli.support.StoreFolder;
 import io.holdfast.node.init.DomainKeyOpener;
 import io.holdfast.node.init.StoreKeysFile;
 import io.holdfast.node.init.UnlockedMbr;
 import io.holdfast.reader.StoreSet;
-import io.holdfast.standard.BucketLocation;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.DomainKeyResource;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -63,11 +60,12 @@ final class StoreBackups implements BackupSource {
     private static final String LIST_BACKUPS_HINT = "See: holdfast backups --store DIR";
 
     private final List<Path> folders = new ArrayList<>();
-    private final List<Path> tempFolders = new ArrayList<>();
+    private final List<StoreFolder> opened = new ArrayList<>();
     private final List<String> damageReports = new ArrayList<>();
     private final @Nullable Path mbr;
     private final CommandOutput output;
     private final StoreSet stores;
+    private final boolean hasVault;
     private final Map<UUID, PieceHeader> headers = new LinkedHashMap<>();
     private Function<CatalogRecord, RecoveryRunner.StoredFacts> factsLookup =
             header -> new RecoveryRunner.StoredFacts(header.clientName(), BackupFacts.of(header));
@@ -83,11 +81,12 @@ final class StoreBackups implements BackupSource {
         try (CommandOutput.Progress progress = output.progress()) {
             for (String store : locations) {
                 progress.show("Reading the indexes of " + store);
-                folders.add(
-                        BucketLocation.isLocation(store)
-                                ? fetchIndexes(bucket.settings(store))
-                                : findStoreFolder(store));
+                StoreFolder folder = StoreFolder.open(store, bucket);
+                opened.add(folder);
+                damageReports.addAll(folder.problems());
+                folders.add(folder.bucket().isPresent() ? folder.path() : findStoreFolder(store));
             }
+            hasVault = folders.stream().anyMatch(VaultMarker::isIn);
             stores = new StoreSet(folders);
             stores.backups(damageReports::add)
                     .forEach(header -> headers.put(header.record().piece(), header));
@@ -109,15 +108,6 @@ final class StoreBackups implements BackupSource {
                         () -> CliException.failed(
                                 "There is no store at " + location + ".",
                                 "Name the folder that has the file STORE and the folder packs; on a node, it is nodes/ID/data/store."));
-    }
-
-    /** Downloads a bucket's indexes to a temporary folder. Frames are still read from the bucket. */
-    private Path fetchIndexes(BucketSettings settings) throws IOException, InterruptedException {
-        Path folder = Files.createTempDirectory("holdfast-store-");
-        tempFolders.add(folder);
-        damageReports.addAll(BucketRecovery.fetchInto(folder, settings, Instant.MAX, Bucket.Opener.INSTALLED)
-                .problems());
-        return folder;
     }
 
     /** Whether backups may be missing from {@link #all}. */
@@ -175,7 +165,8 @@ final class StoreBackups implements BackupSource {
 
     private PieceView toView(CatalogRecord record) {
         RecoveryRunner.StoredFacts stored = factsLookup.apply(record);
-        String state = stored.facts().isEnding() ? stored.facts().state() : BackupFacts.IN_STORE;
+        // A vault has its own retention.
+        String state = stored.facts().isEnding() && !hasVault ? stored.facts().state() : BackupFacts.IN_STORE;
         Map<String, String> fields = new TreeMap<>(record.optional());
         fields.keySet().removeAll(List.of(BackupFacts.UNCONFIRMED, BackupMark.FIELD));
         fields.putAll(stored.facts().fields());
@@ -307,8 +298,8 @@ final class StoreBackups implements BackupSource {
     }
 
     private void deleteTemporary() throws IOException {
-        for (Path folder : tempFolders) {
-            ClusterFolderLayout.deleteRecursively(folder);
+        for (StoreFolder folder : opened) {
+            folder.close();
         }
     }
 

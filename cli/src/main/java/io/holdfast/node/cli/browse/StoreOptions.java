@@ -1,5 +1,6 @@
 package io.holdfast.node.cli.browse;
 
+import io.holdfast.node.cli.support.BucketOptions;
 import io.holdfast.node.cli.support.CommandOutput;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -14,7 +15,7 @@ final class StoreOptions {
             names = "--store",
             paramLabel = "DIR",
             description =
-                    "Read this store's folder, s3://BUCKET/PREFIX or azure://ACCOUNT/CONTAINER/PREFIX, instead of asking a cluster. Nothing"
+                    "Read this store or vault: a folder, s3://BUCKET/PREFIX or azure://ACCOUNT/CONTAINER/PREFIX, instead of asking a cluster. Nothing"
                             + " in it is changed. Repeat it for the disks of a pool.")
     private List<String> stores = List.of();
 
@@ -22,6 +23,7 @@ final class StoreOptions {
     private BucketOptions bucket = new BucketOptions();
 
     boolean isGiven() {
+        bucket.requireApplicable(stores);
         return !stores.isEmpty();
     }
 

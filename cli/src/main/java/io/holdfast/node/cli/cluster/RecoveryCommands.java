@@ -2,11 +2,13 @@ package io.holdfast.node.cli.cluster;
 
 import io.holdfast.chunk.WrongPassphrase;
 import io.holdfast.chunk.folder.LegacyStoreDetector;
+import io.holdfast.chunk.folder.VaultMarker;
 import io.holdfast.common.BindAddressChooser;
 import io.holdfast.common.InputFiles;
 import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.node.cli.spi.RecoveryReport;
 import io.holdfast.node.cli.spi.RecoveryRunner;
+import io.holdfast.node.cli.support.BucketOptions;
 import io.holdfast.node.cli.support.CliException;
 import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.ConfirmationOptions;
@@ -14,6 +16,7 @@ import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.cli.support.JsonOption;
 import io.holdfast.node.cli.support.Passphrase;
 import io.holdfast.node.cli.support.PassphraseReader;
+import io.holdfast.node.cli.support.StoreFolder;
 import io.holdfast.node.config.MbrNodeBootstrap;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.config.NodeStoreBinding;
@@ -35,6 +38,7 @@ import java.util.Set;
 import java.util.StringJoiner;
 import java.util.TreeSet;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -43,7 +47,24 @@ import picocli.CommandLine.Parameters;
 
 /** The commands that work on a node's own files or the MBR, without a running cluster or an operator's context. */
 public final class RecoveryCommands {
+    private static final String STORE_FORMS = "A folder, s3://BUCKET/PREFIX or azure://ACCOUNT/CONTAINER/PREFIX.";
+
     private RecoveryCommands() {}
+
+    /** Returns null without {@code --store}, which a {@code try} accepts as a resource. */
+    private static @Nullable StoreFolder openStore(
+            @Nullable String location, BucketOptions bucket, RecoveryReport report)
+            throws IOException, InterruptedException {
+        bucket.requireApplicable(Stream.ofNullable(location).toList());
+        if (location == null) {
+            return null;
+        }
+        report.progress("Reading the indexes of " + location);
+        StoreFolder store = StoreFolder.open(location, bucket);
+        report.progress("");
+        store.problems().forEach(report::addProblem);
+        return store;
+    }
 
     /** Returns {@code --host} in canonical form, after checking that it can refer to this machine. */
     private static String requireLocalHost(String given) {
@@ -148,13 +169,14 @@ public final class RecoveryCommands {
                 "Rebuild a lost node on this machine from the Master Backup Record (MBR) and the passphrase.",
                 "",
                 "It needs the lost node's address or host name, or --host, and either other nodes that"
-                        + " run, or a store. It writes the folders of the node and of an operator, and"
+                        + " run, or a store or vault. It writes the folders of the node and of an operator, and"
                         + " says how to start. Exit code 6: recovered, but with problems that are listed."
             },
             footer = {
                 "",
                 "Example: holdfast recover --mbr /mnt/usb/mbr.json",
                 "         holdfast recover --store /mnt/old/store",
+                "         holdfast recover --store s3://acme-vault --credentials /root/vault-key",
                 "         holdfast recover --mbr /mnt/usb/mbr.json --node l1 --host backup7.acme.example"
             })
     public static final class Recover extends Offline {
@@ -171,9 +193,14 @@ public final class RecoveryCommands {
         @Option(
                 names = "--store",
                 paramLabel = "DIR",
-                description = "A store that has survived, of either site; it becomes this node's."
-                        + " Default: nodes/ID/data/store, if one is there.")
-        private @Nullable Path store;
+                description =
+                        "A store that has survived, of either site; it becomes this node's. Or a vault, which is only read, and"
+                                + " copied to this node. " + STORE_FORMS
+                                + " Default: nodes/ID/data/store, if one is there.")
+        private @Nullable String store;
+
+        @Mixin
+        private BucketOptions bucket = new BucketOptions();
 
         @Option(
                 names = "--node",
@@ -212,16 +239,20 @@ public final class RecoveryCommands {
 
         @Override
         void run(RecoveryRunner runner, RecoveryReport report, CommandOutput output) throws Exception {
-            RecoveryRunner.Request request = new RecoveryRunner.Request(
-                    folder.toAbsolutePath().normalize(),
-                    Optional.ofNullable(store),
-                    Optional.ofNullable(node),
-                    operator,
-                    confirmation.reason(),
-                    lostNodes,
-                    Optional.ofNullable(aboveEpoch).map(Epoch::parse),
-                    Optional.ofNullable(host).map(RecoveryCommands::requireLocalHost));
-            try (UnlockedMbr mbr = mbrOptions.open(store)) {
+            Optional<Epoch> above = Optional.ofNullable(aboveEpoch).map(Epoch::parse);
+            Optional<String> newHost = Optional.ofNullable(host).map(RecoveryCommands::requireLocalHost);
+            try (StoreFolder opened = openStore(store, bucket, report);
+                    UnlockedMbr mbr = mbrOptions.open(opened == null ? null : opened.path())) {
+                RecoveryRunner.Request request = new RecoveryRunner.Request(
+                        folder.toAbsolutePath().normalize(),
+                        Optional.ofNullable(opened).map(StoreFolder::path),
+                        Optional.ofNullable(opened).flatMap(StoreFolder::bucket),
+                        Optional.ofNullable(node),
+                        operator,
+                        confirmation.reason(),
+                        lostNodes,
+                        above,
+                        newHost);
                 runner.recover(
                         mbr,
                         request,
@@ -308,8 +339,14 @@ public final class RecoveryCommands {
         @Mixin
         private MbrOptions mbrOptions = new MbrOptions();
 
-        @Option(names = "--store", paramLabel = "DIR", description = "A store; it may be in use.")
-        private @Nullable Path store;
+        @Option(
+                names = "--store",
+                paramLabel = "DIR",
+                description = "A store or a vault; it may be in use. " + STORE_FORMS)
+        private @Nullable String store;
+
+        @Mixin
+        private BucketOptions bucket = new BucketOptions();
 
         @Option(
                 names = "--pieces",
@@ -323,8 +360,9 @@ public final class RecoveryCommands {
             if (sampleCount < 0) {
                 throw CliException.usage("--pieces is " + sampleCount + ".", "Give 0 or more.");
             }
-            try (UnlockedMbr mbr = mbrOptions.open(store)) {
-                runner.verify(mbr, Optional.ofNullable(store), sampleCount, report);
+            try (StoreFolder opened = openStore(store, bucket, report);
+                    UnlockedMbr mbr = mbrOptions.open(opened == null ? null : opened.path())) {
+                runner.verify(mbr, Optional.ofNullable(opened).map(StoreFolder::path), sampleCount, report);
             }
         }
 
@@ -364,6 +402,10 @@ public final class RecoveryCommands {
             NodeConfig node = NodeConfig.load(configFile);
             Path folder = store == null ? new NodeStoreBinding(node).storeFolder() : store;
             LegacyStoreDetector.requireNotLegacy(folder);
+            if (VaultMarker.isIn(folder)) {
+                throw CliException.usage(
+                        folder + " is a vault, which has other backups than the site.", "Name a store of the site.");
+            }
             runner.rebuildCatalog(node, folder, recreate, report);
         }
     }

@@ -2,6 +2,7 @@ package io.holdfast.node.cli.spi;
 
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.api.BackupFacts;
+import io.holdfast.node.cli.support.StoreFolder;
 import io.holdfast.node.config.NodeConfig;
 import io.holdfast.node.init.UnlockedMbr;
 import io.holdfast.standard.CatalogRecord;
@@ -24,7 +25,8 @@ public interface RecoveryRunner {
      * The arguments of {@code holdfast recover}.
      *
      * @param folder where the node's and the operator's folders are created
-     * @param store a surviving store; empty to use the node's default location
+     * @param store a surviving store or a vault; empty to use the node's default location
+     * @param bucket present if {@code store} is a temporary folder with the indexes of this bucket
      * @param node the node to recover; empty for the one with this machine's address
      * @param operator the name of the operator to create
      * @param reason for the audit log; may be empty
@@ -35,6 +37,7 @@ public interface RecoveryRunner {
     record Request(
             Path folder,
             Optional<Path> store,
+            Optional<StoreFolder.BucketSource> bucket,
             Optional<String> node,
             String operator,
             String reason,

@@ -6,6 +6,7 @@ import io.holdfast.chunk.bucket.Bucket;
 import io.holdfast.chunk.bucket.BucketSettings;
 import io.holdfast.chunk.folder.BucketRecovery;
 import io.holdfast.chunk.folder.BucketSettingsFile;
+import io.holdfast.chunk.folder.VaultMarker;
 import io.holdfast.common.ErrorText;
 import io.holdfast.common.config.ConfigException;
 import io.holdfast.node.cli.support.CliException;
@@ -117,7 +118,7 @@ final class BucketCommands {
                             .orElse(Duration.ofMinutes(5)),
                     mapOption(cacheGb, n -> n * 1_000_000_000L)
                             .or(() -> previous.map(BucketSettings::cacheBytes))
-                            .orElse(2_000_000_000L),
+                            .orElse(BucketSettings.DEFAULT_CACHE_BYTES),
                     mapOption(scrubDays, n -> Duration.ofDays(n))
                             .or(() -> previous.map(BucketSettings::scrub))
                             .orElse(Duration.ofDays(90)),
@@ -253,7 +254,7 @@ final class BucketCommands {
                 "Rebuild a store's folder from its bucket after a disk loss.",
                 "It fetches indexes and the cluster state, not the backups, and only reads. The folder"
                         + " serves recover, verify-mbr and catalog rebuild as their --store. A node that starts"
-                        + " with it takes the bucket over. Exit code 6: some items were skipped and are listed."
+                        + " with it takes the bucket over, unless that is a vault. Exit code 6: some items were skipped and are listed."
             },
             footer = {
                 "",
@@ -279,6 +280,7 @@ final class BucketCommands {
             BucketRecovery.Result found = BucketRecovery.fetchInto(folder, settings, until, Bucket.Opener.INSTALLED);
             List<String> problems = found.problems();
             problems.forEach(output::note);
+            boolean isVault = VaultMarker.isIn(folder);
             output.result(
                     Map.of(
                             "store", folder.toString(),
@@ -287,9 +289,10 @@ final class BucketCommands {
                             "newest", found.newest().map(Fetch::formatTime).orElse(""),
                             "record", found.record().map(Fetch::formatTime).orElse(""),
                             "problems", problems),
-                    "%s is the store of %s now: %s in %s packs%s.\n%s\n"
+                    "%s %s %s now: %s in %s packs%s.\n%s\n"
                             .formatted(
                                     folder,
+                                    isVault ? "has the indexes of the vault" : "is the store of",
                                     settings.location(),
                                     CliFormat.bytes(found.bytes()),
                                     CliFormat.count(found.packs()),
@@ -298,10 +301,17 @@ final class BucketCommands {
                                             .orElse(""),
                                     found.record()
                                             .map(at ->
-                                                    "Its copy of the cluster state is from %s. Start its node; or, where that is lost: holdfast recover --store %s"
-                                                            .formatted(formatTime(at), folder))
+                                                    "Its copy of the cluster state is from %s. %s: holdfast recover --store %s"
+                                                            .formatted(
+                                                                    formatTime(at),
+                                                                    isVault
+                                                                            ? "No node can start on a vault. To copy it to a new one"
+                                                                            : "Start its node; or, where that is lost",
+                                                                    folder))
                                             .orElse(
-                                                    "It has no copy of the cluster state, so it serves only a cluster that still runs.")));
+                                                    isVault
+                                                            ? "It has no copy of the cluster state. To get files: holdfast extract --help"
+                                                            : "It has no copy of the cluster state, so it serves only a cluster that still runs.")));
             return problems.isEmpty() ? ExitCode.DONE : ExitCode.INCOMPLETE;
         }
 

@@ -1,14 +1,17 @@
-package io.holdfast.node.cli.browse;
+package io.holdfast.node.cli.support;
 
 import io.holdfast.chunk.bucket.BucketSettings;
 import io.holdfast.standard.BucketLocation;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.time.ZoneId;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options that say how to reach a bucket. */
-final class BucketOptions {
+public final class BucketOptions {
     @Option(
             names = "--endpoint",
             paramLabel = "URL",
@@ -29,8 +32,31 @@ final class BucketOptions {
     @Option(names = "--ca", paramLabel = "FILE", description = "For a bucket: the certificates to trust, as PEM.")
     private @Nullable Path caFile;
 
-    /** Returns the settings for read-only access to a bucket. */
-    BucketSettings settings(String location) {
+    @Option(
+            names = "--as-of",
+            paramLabel = "TIME",
+            description =
+                    "For a bucket: ignore objects written after this time, e.g. with a stolen key: 2d (ago), or '2026-12-19 14:30'.")
+    private @Nullable String asOf;
+
+    /** Empty if the location is a folder. */
+    Optional<StoreFolder.BucketSource> source(String location) {
+        if (BucketLocation.isLocation(location)) {
+            return Optional.of(new StoreFolder.BucketSource(
+                    settings(location),
+                    asOf == null ? Instant.MAX : TimeOptions.parse(asOf, Instant.now(), ZoneId.systemDefault())));
+        }
+        return Optional.empty();
+    }
+
+    /** Refuses {@code --as-of} without a bucket, since the user would trust what it has not filtered. */
+    public void requireApplicable(List<String> locations) {
+        if (asOf != null && locations.stream().noneMatch(BucketLocation::isLocation)) {
+            throw CliException.usage("--as-of needs a bucket as --store.", "Omit it.");
+        }
+    }
+
+    private BucketSettings settings(String location) {
         return BucketSettings.forAccess(
                 BucketLocation.parse(location),
                 Optional.ofNullable(endpoint),

@@ -34,6 +34,8 @@ public record BucketSettings(
         long cacheBytes,
         Duration scrub,
         boolean acceptsUnlocked) {
+    public static final long DEFAULT_CACHE_BYTES = 2_000_000_000L;
+
     private static final String FIRST_LINE = "holdfastBucket 1";
     private static final Pattern REGION_PATTERN = Pattern.compile("[A-Za-z0-9_-]{1,64}");
     private static final Pattern ENDPOINT_PATTERN =
@@ -63,7 +65,7 @@ public record BucketSettings(
                 credentials,
                 authorities,
                 Duration.ofMinutes(5),
-                0,
+                DEFAULT_CACHE_BYTES,
                 Duration.ofDays(90),
                 false);
     }
