@@ -17,7 +17,6 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -73,7 +72,6 @@ class VaultIT {
     }
 
     @Test
-    @Tag("gate")
     void bothSitesAreLostAndAThiefHasTheKey() throws Exception {
         try (S3Server minio = S3Server.minio(Files.createDirectory(temp.resolve("minio")));
                 SmallCluster cluster = new SmallCluster()) {
