@@ -55,7 +55,7 @@ public final class RecoveryCommands {
     private static @Nullable StoreFolder openStore(
             @Nullable String location, BucketOptions bucket, RecoveryReport report)
             throws IOException, InterruptedException {
-        bucket.requireApplicable(Stream.ofNullable(location).toList());
+        bucket.requireApplicable(location == null ? List.of() : List.of(location));
         if (location == null) {
             return null;
         }

@@ -163,7 +163,7 @@ public final class VaultCommand {
     }
 
     /** Base class of the commands about one vault. */
-    private abstract static class Named extends ApiCommand {
+    abstract static class Named extends ApiCommand {
 
         @Parameters(index = "0", paramLabel = "NAME", description = "The vault.")
         String name = "";

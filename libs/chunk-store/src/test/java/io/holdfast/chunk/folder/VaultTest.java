@@ -1,5 +1,8 @@
 package io.holdfast.chunk.folder;
 
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.extension.AnnotatedElementContext;
+import org.junit.jupiter.api.io.TempDirFactory;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -52,7 +55,16 @@ class VaultTest {
         LOCKED_BUCKET
     }
 
-    @TempDir
+    /** The tests make thousands of small files durable. */
+    static final class InMemory implements TempDirFactory {
+        @Override
+        public Path createTempDirectory(AnnotatedElementContext element, ExtensionContext extension) throws IOException {
+            Path memory = Path.of("/dev/shm");
+            return Files.isWritable(memory) ? Files.createTempDirectory(memory, "vault") : Files.createTempDirectory("vault");
+        }
+    }
+
+    @TempDir(factory = InMemory.class)
     Path temp;
 
     private Instant now = Instant.now();

@@ -1,5 +1,9 @@
 package io.holdfast.node.vaults;
 
+import io.holdfast.standard.CatalogRecord;
+import java.util.stream.Collectors;
+import io.holdfast.replication.state.JobState;
+
 import io.holdfast.catalog.CatalogPiece;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.folder.VaultBackup;
@@ -27,7 +31,7 @@ final class ListedBackups {
     private final NodeRpcClients rpcClients;
     private final Map<UUID, Listed> byClient = new HashMap<>();
 
-    private record Listed(List<UUID> endedJobs, List<VaultBackup> backups) {}
+    private record Listed(List<UUID> ofJobs, List<VaultBackup> backups) {}
 
     ListedBackups(NodeRpcClients rpcClients) {
         this.rpcClients = rpcClients;
@@ -61,42 +65,36 @@ final class ListedBackups {
         return all;
     }
 
+    /** A catalog lists only what its site has. The row of a job from the other site may arrive later, so then it is asked again. */
     private List<VaultBackup> backupsOf(StateQueries queries, UUID client) {
-        List<UUID> ended = queries.state().jobsOf(client).stream()
-                .filter(job -> job.row().isPresent())
-                .map(JobRecord::id)
+        List<UUID> ofJobs = queries.state().jobsOf(client).stream()
+                .filter(job -> !job.isExpired())
+                .flatMap(job -> job.row().stream())
+                .filter(row -> !UndoCopy.is(row))
+                .map(CatalogRecord::piece)
                 .toList();
         Listed known = byClient.get(client);
-        if (known == null || !known.endedJobs().equals(ended)) {
-            known = new Listed(ended, read(queries, client));
-            byClient.put(client, known);
+        if (known != null && known.ofJobs().equals(ofJobs)) {
+            return known.backups();
         }
-        return known.backups();
+        List<VaultBackup> backups = read(queries, client);
+        if (backups.stream().map(VaultBackup::id).collect(Collectors.toSet()).containsAll(ofJobs)) {
+            byClient.put(client, new Listed(ofJobs, backups));
+        }
+        return backups;
     }
 
-    /** A row is written before its job ends, and a catalog that has just taken over may lack the newest. */
+    /** A row is written before its job ends. */
     private List<VaultBackup> read(StateQueries queries, UUID client) {
         ClusterState state = queries.state();
         Set<UUID> lost = state.lostPieces();
-        Stream<CatalogRow> ofJobs = state.jobsOf(client).stream()
-                .filter(job -> !job.isExpired()
-                        && job.row().isPresent()
-                        && job.pieceHeader().isPresent())
-                .map(job -> new CatalogRow(
-                        job.row().orElseThrow(), job.pieceHeader().orElseThrow()));
-        return Stream.concat(
-                        CatalogResponses.pieces(rpcClients, queries, client).requireAll().stream()
-                                .map(CatalogPiece::row),
-                        ofJobs)
+        return CatalogResponses.pieces(rpcClients, queries, client).requireAll().stream()
+                .map(CatalogPiece::row)
                 .filter(row -> !UndoCopy.is(row.record()))
                 .filter(row -> StateQueries.jobIdOf(row.record())
-                        .filter(id -> lost.contains(id)
-                                || state.job(id)
-                                        .filter(job -> job.row().isEmpty())
-                                        .isPresent())
+                        .filter(id -> lost.contains(id) || state.job(id).filter(job -> job.state() == JobState.OPEN).isPresent())
                         .isEmpty())
                 .map(row -> VaultBackup.of(row.header(), row.record(), RetentionService.seriesKey(row.record())))
-                .distinct()
                 .toList();
     }
 }
