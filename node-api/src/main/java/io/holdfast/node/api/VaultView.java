@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param sentBytes what this leader has sent to it
  * @param problem why it is not fed, or what is wrong with its content
  * @param disks what this leader has seen at its location, the last written first. Only a removable vault has several
+ * @param rescued absent unless it has backups that were lost with a site
  */
 public record VaultView(
         String name,
@@ -32,7 +33,8 @@ public record VaultView(
         @Nullable Moment waitingSince,
         long sentBytes,
         @Nullable String problem,
-        List<Disk> disks) {
+        List<Disk> disks,
+        @Nullable Rescued rescued) {
     public VaultView {
         groups = List.copyOf(groups);
         disks = List.copyOf(disks);
@@ -58,6 +60,14 @@ public record VaultView(
                 .flatMap(disk -> Stream.ofNullable(time.apply(disk)))
                 .max(Comparator.comparingLong(Moment::micros));
     }
+
+    /**
+     * The backups that a vault has from a lost site, and that the cluster does not list.
+     *
+     * @param newest the id of the last of them
+     * @param time of that one
+     */
+    public record Rescued(int backups, UUID newest, Moment time) {}
 
     /** What a vault's feeder is doing. */
     public enum State {

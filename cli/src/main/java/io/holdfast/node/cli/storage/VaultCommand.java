@@ -219,6 +219,7 @@ public final class VaultCommand {
             settings.rate().ifPresent(rate -> table.row("rate", ByteSize.of(rate) + "/s"));
             table.row("lock", VaultText.lock(vault));
             table.row("state", formatState(vault));
+            VaultText.rescued(vault).ifPresent(text -> table.row("note", text));
             CliFormat.Table disks = new CliFormat.Table("ID", "PRESENT", ">BACKUPS", ">SIZE", "WRITTEN", "CHECKED");
             for (VaultView.Disk disk : vault.disks()) {
                 disks.row(
@@ -327,7 +328,7 @@ public final class VaultCommand {
                         vault.removable() ? "is current: unmount its disk, and it can be pulled" : "is current");
                 return ExitCode.DONE;
             }
-            print(output, vault, "is not current: " + formatState(vault));
+            print(output, vault, (vault.state() == VaultView.State.AWAY ? "has no disk mounted: " : "is not current: ") + formatState(vault));
             return vault.state() == VaultView.State.FAILING ? ExitCode.FAILED : ExitCode.UNKNOWN;
         }
 

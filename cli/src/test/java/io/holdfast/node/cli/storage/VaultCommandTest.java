@@ -142,7 +142,7 @@ class VaultCommandTest {
                 0,
                 state == State.FAILING ? "a pack is missing" : null,
                 List.of(new VaultView.Disk(
-                        new UUID(1, 1), true, 1, 1, written, checked == null ? null : Moment.of(checked))));
+                        new UUID(1, 1), true, 1, 1, written, checked == null ? null : Moment.of(checked))), null);
     }
 
     @Test
@@ -223,7 +223,7 @@ class VaultCommandTest {
                         oldest,
                         0,
                         null,
-                        List.of()));
+                        List.of(), null));
         succeeds("status");
         assertThat(said.toString())
                 .contains(

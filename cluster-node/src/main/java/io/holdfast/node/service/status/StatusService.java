@@ -1,5 +1,6 @@
 package io.holdfast.node.service.status;
 
+import io.holdfast.node.api.VaultText;
 import io.holdfast.catalog.CatalogStatus;
 import io.holdfast.common.SecurityAlarmLog;
 import io.holdfast.modeswitch.SiteRole;
@@ -189,7 +190,7 @@ public final class StatusService {
                 currentMbr.nodes(Site.WITNESS).isEmpty()
                         ? null
                         : state.autoFailoverRequires().word(),
-                notes(state, stores.join()),
+                notes(state, stores.join(), vaults),
                 healthCollector.alarms().stream().map(StatusService::alarm).toList(),
                 shipping.linkView(active, peerMonitor).orElse(null),
                 controller.isServing() ? WaitReason.count(waitReasons.get()) : null,
@@ -478,8 +479,9 @@ public final class StatusService {
     }
 
     /** Returns notes on unusual conditions that need no immediate action. */
-    private static List<String> notes(ClusterState state, List<StatusView.Store> stores) {
+    private static List<String> notes(ClusterState state, List<StatusView.Store> stores, List<VaultView> vaults) {
         List<String> notes = new ArrayList<>();
+        vaults.forEach(vault -> VaultText.rescued(vault).ifPresent(notes::add));
         if (state.hasOneSite()) {
             notes.add(
                     "UNPROTECTED: this cluster has one site, and %s lost with it. Next: holdfast site add dr --host HOST"

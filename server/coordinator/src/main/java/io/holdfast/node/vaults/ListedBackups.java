@@ -1,5 +1,11 @@
 package io.holdfast.node.vaults;
 
+import java.util.Comparator;
+import io.holdfast.node.jobs.JobPlanner;
+import io.holdfast.node.api.Moment;
+import java.util.Optional;
+import io.holdfast.node.api.VaultView;
+
 import io.holdfast.standard.CatalogRecord;
 import java.util.stream.Collectors;
 import io.holdfast.replication.state.JobState;
@@ -63,6 +69,25 @@ final class ListedBackups {
             }
         }
         return all;
+    }
+
+    /** Finds what a vault has from a lost site: backups that no catalog here lists, although they have not expired. Pure. */
+    static Optional<VaultView.Rescued> rescued(ClusterState state, VaultResource vault, List<VaultBackup> listed, List<VaultBackup> kept) {
+        Set<UUID> known = listed.stream().map(VaultBackup::id).collect(Collectors.toSet());
+        long historyStart = state.jobHistoryStart().map(JobRecord::openedMicros).orElse(0L);
+        StateQueries queries = StateQueries.of(state);
+        BiPredicate<UUID, Long> isRevoked = state.revokedSince();
+        List<VaultBackup> found = kept.stream()
+                .filter(backup -> !known.contains(backup.id()) && Micros.of(backup.time()) >= historyStart && state.expiry(backup.id()).isEmpty())
+                .filter(backup -> JobPlanner.findBackupJob(state, backup.id())
+                        .map(job -> job.isUnprotectedPiece()
+                                && !isRevoked.test(backup.client(), Micros.of(backup.time()))
+                                && queries.client(backup.client()).filter(client -> vault.takes(client.view().group())).isPresent())
+                        .orElse(true))
+                .toList();
+        return found.stream()
+                .max(Comparator.comparing(VaultBackup::time))
+                .map(newest -> new VaultView.Rescued(found.size(), newest.id(), Moment.at(newest.time())));
     }
 
     /** A catalog lists only what its site has. The row of a job from the other site may arrive later, so then it is asked again. */

@@ -1,5 +1,6 @@
 package io.holdfast.node.vaults;
 
+import io.holdfast.common.ErrorText;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.bucket.Bucket;
 import io.holdfast.chunk.bucket.BucketSettings;
@@ -96,6 +97,11 @@ public final class VaultAccess {
                         write(files.resolve("credentials"), key),
                         write(files.resolve("ca.pem"), access.ca()))),
                 bucket.get());
+    }
+
+    /** The text of a failure, without the node's own copies of the files that an operator has given. */
+    static String explain(Throwable failure) {
+        return ErrorText.of(failure).replaceAll("/\\S+/(?:writer|vault-\\d+)/(credentials|ca)\\b(?:\\.pem)?", "the file given with --$1");
     }
 
     private static Optional<Path> write(Path file, String text) throws IOException {

@@ -63,6 +63,7 @@ final class VaultFeeder {
     private volatile VaultStatus status = VaultStatus.UNKNOWN;
     private volatile long plannedIndex = -1;
     private volatile int doneChecks;
+    private volatile Optional<VaultView.Rescued> rescued = Optional.empty();
 
     // Confined to the thread.
     private @Nullable VaultMedium medium;
@@ -120,7 +121,7 @@ final class VaultFeeder {
         return (isCheckAsked || (isBehind && now.state() == VaultView.State.CURRENT)
                         ? now.with(VaultView.State.BUSY)
                         : now)
-                .view(vault, pacer.sentBytes());
+                .view(vault, pacer.sentBytes(), rescued);
     }
 
     private boolean mayFeed() {
@@ -183,7 +184,7 @@ final class VaultFeeder {
         } catch (IOException | RuntimeException e) {
             closeAll();
             plannedIndex = -1;
-            String why = ErrorText.of(e);
+            String why = VaultAccess.explain(e);
             if (mayFeed() && !status.problem().equals(Optional.of(why))) {
                 LOG.warn("Vault {} is not fed; it is tried again: {}", vault.name(), why);
             }
@@ -334,6 +335,11 @@ final class VaultFeeder {
 
     private void publish(VaultSession open, List<VaultBackup> left) throws IOException {
         VaultContents contents = open.writer().contents();
+        rescued = ListedBackups.rescued(
+                node.stateStore().state(),
+                vault,
+                listed,
+                open.writer().backups().stream().filter(backup -> contents.backups().containsKey(backup.id())).toList());
         status = status.present(vault, contents, open.writer().hasLocks())
                 .waitingFor(left.stream()
                         .filter(backup -> !contents.backups().containsKey(backup.id()))

@@ -124,7 +124,7 @@ record VaultStatus(
                                 || disk.backups().getOrDefault(backup, now).isAfter(now)));
     }
 
-    VaultView view(VaultResource vault, long sentBytes) {
+    VaultView view(VaultResource vault, long sentBytes, Optional<VaultView.Rescued> rescued) {
         return new VaultView(
                 vault.name(),
                 vault.location(),
@@ -148,6 +148,7 @@ record VaultStatus(
                                 disk.bytes(),
                                 disk.written().map(Moment::at).orElse(null),
                                 disk.checked().map(Moment::at).orElse(null)))
-                        .toList());
+                        .toList(),
+                rescued.orElse(null));
     }
 }

@@ -125,7 +125,7 @@ public final class Vaults implements AutoCloseable {
         return resources().stream()
                 .map(vault -> feederOf(vault)
                         .map(feeder -> feeder.view(index))
-                        .orElseGet(() -> VaultStatus.UNKNOWN.view(VaultResource.of(vault), 0)))
+                        .orElseGet(() -> VaultStatus.UNKNOWN.view(VaultResource.of(vault), 0, Optional.empty())))
                 .sorted(Comparator.comparing(VaultView::name))
                 .toList();
     }
@@ -176,7 +176,7 @@ public final class Vaults implements AutoCloseable {
             return task.get(PREPARE_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         } catch (ExecutionException e) {
             throw ApiException.refused(
-                    "Refused vault %s: %s".formatted(vault.name(), ErrorText.of(Objects.requireNonNull(e.getCause()))),
+                    "Refused vault %s: %s".formatted(vault.name(), VaultAccess.explain(Objects.requireNonNull(e.getCause()))),
                     "Fix that, and run this again");
         } catch (TimeoutException _) {
             task.cancel(true);
