@@ -53,6 +53,7 @@ class LayeringTest {
             "site",
             "stores",
             "retention",
+            "vaults",
             "continuous",
             "roaming",
             "history",

@@ -138,10 +138,30 @@ class VaultIT {
     void aBackupThatOnlyTheLostSiteAndTheVaultHadIsNamed() throws Exception {
         try (S3Server minio = S3Server.minio(Files.createDirectory(temp.resolve("minio")));
                 SmallCluster cluster = new SmallCluster()) {
-            Path wrongKey = Files.writeString(temp.resolve("key"), Files.readString(minio.keyFile()).replace("keys-secret", "other"));
-            assertThat(cluster.holdfast.execute("vault", "add", "offsite", LOCATION, "--endpoint", minio.endpoint(), "--credentials", wrongKey.toString()).err())
+            Path wrongKey = Files.writeString(
+                    temp.resolve("key"), Files.readString(minio.keyFile()).replace("keys-secret", "other"));
+            assertThat(cluster.holdfast
+                            .execute(
+                                    "vault",
+                                    "add",
+                                    "offsite",
+                                    LOCATION,
+                                    "--endpoint",
+                                    minio.endpoint(),
+                                    "--credentials",
+                                    wrongKey.toString())
+                            .err())
                     .contains("the file given with --credentials");
-            cluster.says(0, "vault", "add", "offsite", LOCATION, "--endpoint", minio.endpoint(), "--credentials", minio.keyFile().toString());
+            cluster.says(
+                    0,
+                    "vault",
+                    "add",
+                    "offsite",
+                    LOCATION,
+                    "--endpoint",
+                    minio.endpoint(),
+                    "--credentials",
+                    minio.keyFile().toString());
             UUID both = backUp(cluster);
             cluster.awaitAllProtected();
             cluster.stopDrSite();
@@ -152,10 +172,12 @@ class VaultIT {
             cluster.failOverToStoppedDrSite();
             awaitVault(cluster, "offsite");
             assertThat(shownIn(cluster, "offsite")).containsExactly(both);
-            assertThat(cluster.holdfast.execute("status").out()).contains("has 1 backup that this site lacks", "holdfast extract " + lost);
+            assertThat(cluster.holdfast.execute("status").out())
+                    .contains("has 1 backup that this site lacks", "holdfast extract " + lost);
 
             cluster.launch.startServer("l1");
-            cluster.await(() -> cluster.holdfast.execute("status").out(), status -> !status.contains("this site lacks"));
+            cluster.await(
+                    () -> cluster.holdfast.execute("status").out(), status -> !status.contains("this site lacks"));
             assertThat(shownIn(cluster, "offsite")).containsExactlyInAnyOrder(both, lost);
         }
     }

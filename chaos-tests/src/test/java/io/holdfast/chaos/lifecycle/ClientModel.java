@@ -394,8 +394,10 @@ final class ClientModel {
     /** The result of the default restore, which includes continuous states. */
     Expected latest() {
         Expected newest = chooseUnlessTainted(history());
-        // The machine in service stores states by itself, and these inherit a suspicion from the other machine's backups.
-        boolean mayInherit = id.isContinuous() && isConfirmed() && !backups.isEmpty() && isTainted(backups.getLast()) != Truth.NO;
+        // The machine in service stores states by itself, and these inherit a suspicion from the other machine's
+        // backups.
+        boolean mayInherit =
+                id.isContinuous() && isConfirmed() && !backups.isEmpty() && isTainted(backups.getLast()) != Truth.NO;
         return new Expected(newest.anyOf(), newest.required() && !mayInherit);
     }
 

@@ -33,8 +33,14 @@ public final class VaultText {
     /** Points to the backups that were lost with a site, and that a vault still has. */
     public static Optional<String> rescued(VaultView vault) {
         return Optional.ofNullable(vault.rescued())
-                .map(rescued -> "Vault %s has %s that this site lacks, the newest of %s. Next: holdfast extract %s --store %s"
-                        .formatted(vault.name(), Counts.of(rescued.backups(), "backup"), rescued.time().iso(), rescued.newest(), vault.location()));
+                .map(rescued ->
+                        "Vault %s has %s that this site lacks, the newest of %s. Next: holdfast extract %s --store %s"
+                                .formatted(
+                                        vault.name(),
+                                        Counts.of(rescued.backups(), "backup"),
+                                        rescued.time().iso(),
+                                        rescued.newest(),
+                                        vault.location()));
     }
 
     /** Whether object lock protects a vault. */

@@ -328,7 +328,11 @@ public final class VaultCommand {
                         vault.removable() ? "is current: unmount its disk, and it can be pulled" : "is current");
                 return ExitCode.DONE;
             }
-            print(output, vault, (vault.state() == VaultView.State.AWAY ? "has no disk mounted: " : "is not current: ") + formatState(vault));
+            print(
+                    output,
+                    vault,
+                    (vault.state() == VaultView.State.AWAY ? "has no disk mounted: " : "is not current: ")
+                            + formatState(vault));
             return vault.state() == VaultView.State.FAILING ? ExitCode.FAILED : ExitCode.UNKNOWN;
         }
 

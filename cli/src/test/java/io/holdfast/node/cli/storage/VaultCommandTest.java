@@ -142,7 +142,8 @@ class VaultCommandTest {
                 0,
                 state == State.FAILING ? "a pack is missing" : null,
                 List.of(new VaultView.Disk(
-                        new UUID(1, 1), true, 1, 1, written, checked == null ? null : Moment.of(checked))), null);
+                        new UUID(1, 1), true, 1, 1, written, checked == null ? null : Moment.of(checked))),
+                null);
     }
 
     @Test
@@ -223,7 +224,8 @@ class VaultCommandTest {
                         oldest,
                         0,
                         null,
-                        List.of(), null));
+                        List.of(),
+                        null));
         succeeds("status");
         assertThat(said.toString())
                 .contains(

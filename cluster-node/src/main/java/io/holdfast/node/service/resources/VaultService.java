@@ -1,10 +1,9 @@
-package io.holdfast.node.service.backups;
+package io.holdfast.node.service.resources;
 
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.VaultApi;
 import io.holdfast.node.api.VaultView;
-import io.holdfast.node.service.resources.ResourceService;
 import io.holdfast.node.state.MixedVersionGuard;
 import io.holdfast.node.vaults.Vaults;
 import io.holdfast.replication.state.StateCommand;

@@ -1,6 +1,5 @@
 package io.holdfast.node.service.status;
 
-import io.holdfast.node.api.VaultText;
 import io.holdfast.catalog.CatalogStatus;
 import io.holdfast.common.SecurityAlarmLog;
 import io.holdfast.modeswitch.SiteRole;
@@ -14,6 +13,7 @@ import io.holdfast.node.api.ReconcileView;
 import io.holdfast.node.api.RpoAtRisk;
 import io.holdfast.node.api.SitesView;
 import io.holdfast.node.api.StatusView;
+import io.holdfast.node.api.VaultText;
 import io.holdfast.node.api.VaultView;
 import io.holdfast.node.continuous.ContinuousJobs;
 import io.holdfast.node.health.MachineHealthChecks;

@@ -157,7 +157,10 @@ public final class VaultCheck {
     private long delete(List<Integer> packs) throws IOException {
         Set<Integer> deleted = ConcurrentHashMap.newKeySet();
         Concurrently.forEach(
-                packs.stream().filter(pack -> pack < index.packs.lastKey() || writer.lostPacks.contains(pack)).toList(), pack -> {
+                packs.stream()
+                        .filter(pack -> pack < index.packs.lastKey() || writer.lostPacks.contains(pack))
+                        .toList(),
+                pack -> {
                     if (medium.delete(pack)) {
                         deleted.add(pack);
                     }

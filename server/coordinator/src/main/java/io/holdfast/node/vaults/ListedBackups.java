@@ -1,18 +1,10 @@
 package io.holdfast.node.vaults;
 
-import java.util.Comparator;
-import io.holdfast.node.jobs.JobPlanner;
-import io.holdfast.node.api.Moment;
-import java.util.Optional;
-import io.holdfast.node.api.VaultView;
-
-import io.holdfast.standard.CatalogRecord;
-import java.util.stream.Collectors;
-import io.holdfast.replication.state.JobState;
-
 import io.holdfast.catalog.CatalogPiece;
-import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.folder.VaultBackup;
+import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.VaultView;
+import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.retention.RetentionService;
 import io.holdfast.node.state.BackupMarks;
 import io.holdfast.node.state.CatalogResponses;
@@ -20,17 +12,21 @@ import io.holdfast.node.state.NodeRpcClients;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.JobRecord;
+import io.holdfast.replication.state.JobState;
+import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.UndoCopy;
 import io.holdfast.standard.VaultResource;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.BiPredicate;
-import java.util.stream.Stream;
+import java.util.stream.Collectors;
 
 /** The backups that the catalogs list for one vault. A client's are read again when its jobs change. For one thread. */
 final class ListedBackups {
@@ -72,17 +68,23 @@ final class ListedBackups {
     }
 
     /** Finds what a vault has from a lost site: backups that no catalog here lists, although they have not expired. Pure. */
-    static Optional<VaultView.Rescued> rescued(ClusterState state, VaultResource vault, List<VaultBackup> listed, List<VaultBackup> kept) {
+    static Optional<VaultView.Rescued> rescued(
+            ClusterState state, VaultResource vault, List<VaultBackup> listed, List<VaultBackup> kept) {
         Set<UUID> known = listed.stream().map(VaultBackup::id).collect(Collectors.toSet());
         long historyStart = state.jobHistoryStart().map(JobRecord::openedMicros).orElse(0L);
         StateQueries queries = StateQueries.of(state);
         BiPredicate<UUID, Long> isRevoked = state.revokedSince();
         List<VaultBackup> found = kept.stream()
-                .filter(backup -> !known.contains(backup.id()) && Micros.of(backup.time()) >= historyStart && state.expiry(backup.id()).isEmpty())
+                .filter(backup -> !known.contains(backup.id())
+                        && Micros.of(backup.time()) >= historyStart
+                        && state.expiry(backup.id()).isEmpty())
                 .filter(backup -> JobPlanner.findBackupJob(state, backup.id())
                         .map(job -> job.isUnprotectedPiece()
                                 && !isRevoked.test(backup.client(), Micros.of(backup.time()))
-                                && queries.client(backup.client()).filter(client -> vault.takes(client.view().group())).isPresent())
+                                && queries.client(backup.client())
+                                        .filter(client ->
+                                                vault.takes(client.view().group()))
+                                        .isPresent())
                         .orElse(true))
                 .toList();
         return found.stream()
@@ -117,7 +119,10 @@ final class ListedBackups {
                 .map(CatalogPiece::row)
                 .filter(row -> !UndoCopy.is(row.record()))
                 .filter(row -> StateQueries.jobIdOf(row.record())
-                        .filter(id -> lost.contains(id) || state.job(id).filter(job -> job.state() == JobState.OPEN).isPresent())
+                        .filter(id -> lost.contains(id)
+                                || state.job(id)
+                                        .filter(job -> job.state() == JobState.OPEN)
+                                        .isPresent())
                         .isEmpty())
                 .map(row -> VaultBackup.of(row.header(), row.record(), RetentionService.seriesKey(row.record())))
                 .toList();

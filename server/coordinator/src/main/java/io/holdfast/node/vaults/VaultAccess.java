@@ -1,12 +1,12 @@
 package io.holdfast.node.vaults;
 
-import io.holdfast.common.ErrorText;
 import io.holdfast.chunk.StoreException;
 import io.holdfast.chunk.bucket.Bucket;
 import io.holdfast.chunk.bucket.BucketSettings;
 import io.holdfast.chunk.folder.VaultMarker;
 import io.holdfast.chunk.folder.VaultMedium;
 import io.holdfast.common.DurableFile;
+import io.holdfast.common.ErrorText;
 import io.holdfast.node.init.ClusterFolderLayout;
 import io.holdfast.node.init.SealingKey;
 import io.holdfast.standard.BucketLocation;
@@ -101,7 +101,8 @@ public final class VaultAccess {
 
     /** The text of a failure, without the node's own copies of the files that an operator has given. */
     static String explain(Throwable failure) {
-        return ErrorText.of(failure).replaceAll("/\\S+/(?:writer|vault-\\d+)/(credentials|ca)\\b(?:\\.pem)?", "the file given with --$1");
+        return ErrorText.of(failure)
+                .replaceAll("/\\S+/(?:writer|vault-\\d+)/(credentials|ca)\\b(?:\\.pem)?", "the file given with --$1");
     }
 
     private static Optional<Path> write(Path file, String text) throws IOException {

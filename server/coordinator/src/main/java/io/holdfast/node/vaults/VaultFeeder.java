@@ -339,7 +339,9 @@ final class VaultFeeder {
                 node.stateStore().state(),
                 vault,
                 listed,
-                open.writer().backups().stream().filter(backup -> contents.backups().containsKey(backup.id())).toList());
+                open.writer().backups().stream()
+                        .filter(backup -> contents.backups().containsKey(backup.id()))
+                        .toList());
         status = status.present(vault, contents, open.writer().hasLocks())
                 .waitingFor(left.stream()
                         .filter(backup -> !contents.backups().containsKey(backup.id()))

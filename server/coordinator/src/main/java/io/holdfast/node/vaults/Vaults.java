@@ -176,7 +176,8 @@ public final class Vaults implements AutoCloseable {
             return task.get(PREPARE_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         } catch (ExecutionException e) {
             throw ApiException.refused(
-                    "Refused vault %s: %s".formatted(vault.name(), VaultAccess.explain(Objects.requireNonNull(e.getCause()))),
+                    "Refused vault %s: %s"
+                            .formatted(vault.name(), VaultAccess.explain(Objects.requireNonNull(e.getCause()))),
                     "Fix that, and run this again");
         } catch (TimeoutException _) {
             task.cancel(true);

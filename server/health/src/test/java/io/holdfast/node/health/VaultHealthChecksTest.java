@@ -55,7 +55,8 @@ class VaultHealthChecksTest {
                 state == State.FAILING ? "The disk is full." : null,
                 written == null
                         ? List.of()
-                        : List.of(new VaultView.Disk(new UUID(1, 1), true, 1, 1, Moment.of(written), null)), null);
+                        : List.of(new VaultView.Disk(new UUID(1, 1), true, 1, 1, Moment.of(written), null)),
+                null);
     }
 
     private BackupCopies copies(VaultView... vaults) {
