@@ -96,6 +96,10 @@ final class DatabaseConnectionConfig {
         return server;
     }
 
+    boolean isSandboxed() {
+        return !wrapperCommand.isEmpty();
+    }
+
     /** Returns the settings for a sandboxed server: the same programs, each started through the wrapper command. */
     DatabaseConnectionConfig sandboxed(List<String> command) {
         DatabaseConnectionConfig other = new DatabaseConnectionConfig(file, command);

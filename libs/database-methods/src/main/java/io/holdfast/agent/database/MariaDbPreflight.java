@@ -79,10 +79,11 @@ record MariaDbPreflight(MariaDbClientRunner server, JobMonitor monitor) {
         }
     }
 
-    /** A log is replayed without the agent's rights. */
+    /** A log is replayed without the agent's rights. A scratch server's socket exists only in its sandbox, whose user owns it. */
     private void requireOpenSocket() throws IOException {
         Optional<String> socket = server.server().get("socket");
         if (socket.isPresent()
+                && !server.server().isSandboxed()
                 && ExternalProgram.of("sh", "-c", "test -w \"$0\" || echo closed", socket.get())
                         .runAs(DatabaseConnectionConfig.userIfRoot("nobody"))
                         .runForText(monitor, "")
