@@ -122,6 +122,12 @@ public record ManifestEntry(
                         value);
     }
 
+    /** The same entry as a file of its own, for a piece that numbers its hard links otherwise. */
+    public ManifestEntry withoutHardlink() {
+        return new ManifestEntry(
+                name, type, attributes, size, linkTarget, 0, device, holes, content, offset, subtree, digest);
+    }
+
     /** Returns the digest of a file whose content is the first {@code length} bytes. */
     public static long digestOf(byte[] bytes, int length) {
         return ByteBuffer.wrap(Frame.id(bytes, 0, length).bytes()).getLong();

@@ -115,7 +115,7 @@ public final class JobMonitor {
     }
 
     /** Returns a monitor like {@link #silent} for one state of a continuous job. It is cancelled if it holds up that job's end. */
-    JobMonitor forState() {
+    public JobMonitor forState() {
         JobMonitor state = silent();
         state.endsWithParent = true;
         state.outputTimeout = outputTimeout;

@@ -163,10 +163,20 @@ final class ChangeFeed implements AutoCloseable {
                 file -> relativeFile(file).ifPresent(path -> hint(next -> next.addRemoved(path, moment))));
     }
 
-    /** Whether a name was removed since a moment, and all changes since the last {@link #take} are known. */
-    synchronized boolean knowsRemovalSince(Instant moment) {
+    /** What the feed knows of the names that were removed since a moment. */
+    enum Removals {
+        NONE,
+        /** There are some, and the next {@link ChangeFeed#take} has all changes. */
+        KNOWN,
+        UNKNOWN
+    }
+
+    synchronized Removals removalsSince(Instant moment) {
         var _ = drain();
-        return !lastRemoval.isBefore(moment) && dirty.reasonToWalk().isEmpty();
+        if (dirty.reasonToWalk().isPresent()) {
+            return Removals.UNKNOWN;
+        }
+        return lastRemoval.isBefore(moment) ? Removals.NONE : Removals.KNOWN;
     }
 
     /** Adds what is known from elsewhere. */

@@ -6,6 +6,7 @@ import io.holdfast.agent.piece.FrameSource;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.piece.JobStorage;
+import io.holdfast.agent.piece.PartPieces;
 import io.holdfast.agent.piece.PieceReader;
 import io.holdfast.agent.piece.PieceWriter;
 import io.holdfast.agent.piece.StateSeries;
@@ -38,6 +39,7 @@ final class FolderStates implements StateSeries.Follower, AutoCloseable {
 
     private final FollowedFolder folder;
     private final BackupJob.Spec spec;
+    private final PieceWriter.Spec pieceSpec;
     private final BackupOrder order;
     private final ClientKeys keys;
     private final JobStorage storage;
@@ -64,6 +66,7 @@ final class FolderStates implements StateSeries.Follower, AutoCloseable {
             throws IOException {
         this.folder = folder;
         this.spec = spec;
+        this.pieceSpec = backup.piece();
         this.order = backup.order();
         this.keys = backup.keys();
         this.storage = storage;
@@ -89,14 +92,7 @@ final class FolderStates implements StateSeries.Follower, AutoCloseable {
         DirtyTree dirty = folder.takeChanges(moment);
         Optional<PieceWriter.Tree> tree;
         if (dirty.reasonToWalk().isPresent()) {
-            boolean mayWait = !wasWalked && !monitor.isFinishing();
-            tree = folder.mayWalk()
-                    ? Optional.of(walk(source, dirty.reasonToWalk().get(), moment, writer))
-                    : Optional.empty();
-            wasWalked |= tree.isPresent();
-            if (tree.isPresent() && mayWait && keepIfOvertaken(tree.get(), moment)) {
-                return Optional.empty();
-            }
+            tree = folder.mayWalk() ? walk(source, dirty.reasonToWalk().get(), moment, writer) : Optional.empty();
         } else if (dirty.isEmpty()) {
             tree = base().map(FollowedFolder.Stored::tree);
             wasWalked = false;
@@ -118,23 +114,6 @@ final class FolderStates implements StateSeries.Follower, AutoCloseable {
         return walked.or(folder::stored);
     }
 
-    /**
-     * A walk may lack the files that were removed while it ran, which a database still names at its moment. So its tree becomes a state
-     * only with the feed's changes, at the next moment. A source that needs walk after walk cannot wait for that.
-     */
-    private boolean keepIfOvertaken(PieceWriter.Tree tree, Instant moment) throws IOException {
-        if (folder.feed().filter(feed -> feed.knowsRemovalSince(moment)).isEmpty()) {
-            return false;
-        }
-        walked = basePiece().map(piece -> new FollowedFolder.Stored(piece, tree, moment));
-        walked.ifPresent(_ -> folder.onKept());
-        return walked.isPresent();
-    }
-
-    private Optional<PieceHeader> basePiece() throws IOException {
-        return base().isPresent() ? base().map(FollowedFolder.Stored::piece) : newestBackup();
-    }
-
     /** The newest state is what a failover restores, so it must not be that of a lost disk or of an {@code rm -r}. */
     private void requireMostFiles(long files) throws JobFailed {
         if (files < order.getMinFiles()) {
@@ -149,7 +128,9 @@ final class FolderStates implements StateSeries.Follower, AutoCloseable {
                         .formatted(what, spec.record().clientName()));
     }
 
-    private PieceWriter.Tree walk(Path source, String reason, Instant moment, PieceWriter writer) throws IOException {
+    /** Returns empty if the tree waits for the next moment. */
+    private Optional<PieceWriter.Tree> walk(Path source, String reason, Instant moment, PieceWriter writer)
+            throws IOException {
         if (!reason.equals(lastReasonToWalk)) {
             monitor.say("", "all files are examined, because " + reason);
             lastReasonToWalk = reason;
@@ -165,8 +146,7 @@ final class FolderStates implements StateSeries.Follower, AutoCloseable {
                 throw missingData("The disk at %s is no longer mounted"
                         .formatted(reader.unmounted().getFirst()));
             }
-            countChanges(tree.contents().top(), moment, writer.monitor());
-            return tree;
+            return settle(tree, source, moment, writer.monitor());
         } finally {
             // The process may be busy with other jobs too.
             Duration most = Duration.ofNanos(System.nanoTime() - began).multipliedBy(spec.workers());
@@ -217,7 +197,7 @@ final class FolderStates implements StateSeries.Follower, AutoCloseable {
             PieceWriter.Tree read =
                     writer.send(reader(spec.rereading(), source, patch, feed.scannerAt(moment), writer));
             RootNotes notes = patch.notes(before.tree().notes(), read.notes());
-            feed.hint(next -> patch.keptPaths().forEach(path -> next.addRemoved(path, moment)));
+            folder.removeWithNextState(patch.keptPaths(), moment);
             patch.reasonToWalk().ifPresent(folder::requireWalk);
             if (patch.reasonToWalk().isPresent()) {
                 return Optional.empty();
@@ -233,23 +213,47 @@ final class FolderStates implements StateSeries.Follower, AutoCloseable {
         }
     }
 
-    /** Compares a walk's tree with the state before, or else with the source's newest backup. */
-    private void countChanges(ManifestEntry top, Instant moment, JobMonitor own) throws IOException {
-        Optional<PieceHeader> base = basePiece();
+    /**
+     * Compares a walk's tree with the state before, or else with the source's newest backup. The tree lacks the files that were removed
+     * while it was read. So it waits for the feed's changes at the next moment where it can, and else gets those files back.
+     */
+    private Optional<PieceWriter.Tree> settle(PieceWriter.Tree read, Path source, Instant moment, JobMonitor own)
+            throws IOException {
+        ChangeFeed.Removals removals =
+                folder.feed().map(feed -> feed.removalsSince(moment)).orElse(ChangeFeed.Removals.UNKNOWN);
+        boolean waits = removals == ChangeFeed.Removals.KNOWN && !wasWalked && !monitor.isFinishing();
+        wasWalked = true;
+        Optional<PieceHeader> base = base().isPresent() ? base().map(FollowedFolder.Stored::piece) : newestBackup();
         if (base.isEmpty()) {
-            return;
+            return Optional.of(read);
         }
+        PieceWriter.Tree tree = read;
+        Set<String> keptPaths = Set.of();
         try (PieceReader piece = open(base.get(), own)) {
             Optional<ManifestEntry> before = walked.isPresent()
                     ? walked.map(kept -> kept.tree().contents().top())
                     : FeedAudit.entryOf(piece, spec.record().dataPiece());
+            if (before.isPresent() && !waits && removals != ChangeFeed.Removals.NONE) {
+                RemovedDuringWalk removed =
+                        new RemovedDuringWalk(piece, before.get(), read.contents(), source, moment, folder.keptPaths());
+                PieceWriter writer =
+                        new PieceWriter(pieceSpec, keys, storage, monitor.forState(), PartPieces.Notes.NONE);
+                tree = new PieceWriter.Tree(writer.send(removed).contents(), read.notes());
+                keptPaths = removed.keptPaths();
+            }
             if (before.isPresent()) {
                 var _ = window.add(
                         new ChangeWindow.Side(piece, before.get(), timeOf(base.get())),
-                        new ChangeWindow.Side(piece, top, moment),
+                        new ChangeWindow.Side(piece, tree.contents().top(), moment),
                         own.encryptedPaths()::contains);
             }
         }
+        folder.removeWithNextState(keptPaths, moment);
+        if (waits) {
+            walked = Optional.of(new FollowedFolder.Stored(base.get(), tree, moment));
+            folder.onKept();
+        }
+        return Optional.of(tree).filter(_ -> !waits);
     }
 
     private Optional<PieceHeader> newestBackup() throws IOException {

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +35,7 @@ final class FollowedFolder implements AutoCloseable {
     private long walksPaidNanos = System.nanoTime() - WALK_CREDIT.toNanos();
     private ChangeWindow window = new ChangeWindow();
     private long judgedMicros;
+    private Set<String> keptPaths = Set.of();
 
     /** Why the feed does not lead from the stored state to the present. */
     private Optional<String> reasonToWalk = Optional.empty();
@@ -79,6 +81,16 @@ final class FollowedFolder implements AutoCloseable {
     /** The changes that were taken last are in a tree that the job keeps, and on which it builds the next state. */
     void onKept() {
         reasonToWalk = Optional.empty();
+    }
+
+    /** Notes the names that the state of a moment has although they were not found. */
+    void removeWithNextState(Set<String> paths, Instant moment) {
+        keptPaths = paths;
+        feed.ifPresent(present -> present.hint(next -> paths.forEach(path -> next.addRemoved(path, moment))));
+    }
+
+    Set<String> keptPaths() {
+        return keptPaths;
     }
 
     void onStored(Stored state) {

@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.stream.Stream;
@@ -110,8 +111,8 @@ final class TreePatch implements BackupJob.Selection {
     }
 
     /** The paths that were not found, and stay as they were until the next state. */
-    List<String> keptPaths() {
-        return List.copyOf(keptPaths);
+    Set<String> keptPaths() {
+        return Set.copyOf(keptPaths);
     }
 
     /** Why the result must not be used; known once {@link #notes} was called. */

@@ -444,6 +444,39 @@ class FolderStatesIT {
     }
 
     @Test
+    void withoutAFeedAStateKeepsWhatIsRemovedDuringItsWalk_andTheNextDoesNot() throws Exception {
+        sh("mkdir ../ram; mount -t ramfs none ../ram; cp -r . ../ram");
+        source = source.resolveSibling("ram");
+        sh("mkdir d1/deep; echo linked >d1/deep/one; ln d1/deep/one d1/two; echo other >d4/a; ln d4/a d4/b");
+        Map<String, String> whole = TreeDigest.of(source);
+        Iterator<String> scripts = List.of("true", "rm -r d0/f0 d1; ln d2/f2 d2/twin", "touch new d0/new")
+                .iterator();
+        afterMoment = () -> {
+            while (!folder.mayWalk()) {
+                Thread.sleep(20);
+            }
+            sh(scripts.next());
+        };
+
+        PieceHeader piece = follow(() -> sh("rm d3/f3"), () -> {});
+
+        assertThat(log).anyMatch(line -> line.contains("cannot report its changes"));
+        List<Instant> moments = List.copyOf(seen.keySet());
+        Path during = restore(piece, jobs.keys, moments.get(1));
+        assertThat(TreeDigest.of(during).keySet())
+                .containsAll(whole.keySet().stream()
+                        .filter(path -> !path.endsWith("d3/f3"))
+                        .toList())
+                .noneMatch(path -> path.endsWith("d3/f3"));
+        assertThat(during.resolve("d0/f0")).hasContent("text 0");
+        assertThat(during.resolve("d1/deep/one")).hasContent("linked");
+        assertThat(during.resolve("d1/two")).hasContent("linked");
+        assertThat(during.resolve("d4/b")).hasContent("other");
+        assertThat(restored(piece, moments.get(2)).keySet())
+                .isEqualTo(TreeDigest.of(source).keySet());
+    }
+
+    @Test
     void withoutAFeedItWalks() throws Exception {
         source = source.resolve("d4/f99");
         PieceHeader piece = follow(() -> Files.writeString(source, "later"));
