@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** How far the running continuous jobs have reached this site's store. Only the leader hears their agents, and it may be lost. Thread-safe. */
+/** How far the unlisted continuous jobs have reached this site's store. Only the leader hears their agents, and it may be lost. Thread-safe. */
 public final class ArrivedCheckpoints {
     /** What is only shown must neither hold up a failover for longer, nor make it fail. */
     private static final Duration TIMEOUT = Duration.ofSeconds(1);
@@ -30,7 +30,7 @@ public final class ArrivedCheckpoints {
         this.site = site;
         this.byJob = Suppliers.memoizeWithExpiration(
                 () -> CompletableFuture.supplyAsync(
-                                () -> adopter.coverageOfOpenJobs(queries.get(), site), Thread::startVirtualThread)
+                                () -> adopter.coverageOfUnlistedJobs(queries.get(), site), Thread::startVirtualThread)
                         .completeOnTimeout(Map.of(), TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                         .exceptionally(_ -> Map.of())
                         .join(),
@@ -41,7 +41,7 @@ public final class ArrivedCheckpoints {
         return site;
     }
 
-    /** The newest moment that this site can restore of an open job; empty if unknown. */
+    /** The newest moment that this site can restore of a job that is open or was interrupted; empty if unknown. */
     Optional<Instant> of(JobRecord job) {
         return Optional.ofNullable(byJob.get().get(job.id()));
     }
@@ -58,7 +58,7 @@ public final class ArrivedCheckpoints {
                 .findFirst()
                 .flatMap(client -> ContinuousJobRules.of(now.state(), client.id(), point.source())
                         .inService(now.state(), client)
-                        .openJob())
+                        .unlistedJob())
                 .flatMap(this::of)
                 .map(until -> new SourcePoint(point.clientName(), point.source(), Moment.at(until), false))
                 .orElse(point);

@@ -5,6 +5,7 @@ import com.google.common.cache.CacheBuilder;
 import io.holdfast.catalog.CatalogRow;
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.PieceHeader;
+import io.holdfast.node.jobs.ContinuousPlanner;
 import io.holdfast.node.jobs.JobPlanner;
 import io.holdfast.node.jobs.SuspectBackupMarker;
 import io.holdfast.node.state.NodeRpcClients;
@@ -69,18 +70,24 @@ final class CheckpointAdopter {
         }
     }
 
-    /** By job, the newest moment that a site's stores can restore. Leaves out the jobs of a store that does not answer. */
-    Map<UUID, Instant> coverageOfOpenJobs(StateQueries queries, Site site) {
+    /** For each source's job that has left no backup, the newest moment that a site's stores have. Leaves out the jobs of a store that does not answer. */
+    Map<UUID, Instant> coverageOfUnlistedJobs(StateQueries queries, Site site) {
         Map<UUID, Instant> coverage = new HashMap<>();
-        queries.state().openJobs().stream()
-                .filter(JobRecord::isContinuous)
+        ClusterState state = queries.state();
+        queries.clients().stream()
+                .flatMap(client -> ContinuousPlanner.sourcesOf(state, client).stream()
+                        .flatMap(source ->
+                                ContinuousJobRules.of(state, client.id(), source)
+                                        .inService(state, client)
+                                        .unlistedJob()
+                                        .stream()))
                 .collect(Collectors.groupingBy(
                         job -> queries.addressAt(job.output().endpoint(), site),
                         Collectors.mapping(JobRecord::id, Collectors.toSet())))
                 .forEach((storage, jobs) -> storage.ifPresent(at -> {
                     Search search = new Search(jobs, Set.of(), Set.of(), RECENT_PIECES_PER_JOB * (jobs.size() + 4));
                     try {
-                        for (PieceHeader last : lastCheckpoints(queries.state(), at, search)) {
+                        for (PieceHeader last : lastCheckpoints(state, at, search)) {
                             coverage.put(
                                     last.job(),
                                     Continuous.coveredUntil(last.record().optional()));

@@ -219,6 +219,11 @@ record ContinuousJobRules(List<JobRecord> jobs, List<JobRecord> pieces, List<Job
                 .filter(job -> pieces.isEmpty() || pieces.getFirst().openedMicros() < job.openedMicros());
     }
 
+    /** The job whose checkpoints are later than every listed backup. */
+    Optional<JobRecord> unlistedJob() {
+        return openJob().or(this::interruptedJob);
+    }
+
     boolean isDue(Epoch epoch, Instant now) {
         if (jobs.isEmpty()) {
             return lastBase().isPresent() && !isBaseRunning(); // a job builds on a base backup

@@ -541,7 +541,10 @@ public final class ContinuousJobs {
         // Only the leader follows an open job. Elsewhere, the failure of the job before would pass for the present
         // state.
         boolean isUnobserved = !isLeader.getAsBoolean() && rules.openJob().isPresent();
-        Optional<Instant> here = rules.openJob().filter(_ -> isUnobserved).flatMap(arrived::of);
+        Optional<Instant> here = rules.openJob()
+                .filter(_ -> isUnobserved)
+                .or(() -> jobToAdopt(serving))
+                .flatMap(arrived::of);
         Double stored = lagSeconds(
                 live.flatMap(CheckpointProgress::storedUntil).or(() -> here).or(all::coveredUntil));
         Optional<String> problem = queries.noBackupReason(client, queries.activeSite())

@@ -80,7 +80,7 @@ class ContinuousJobRulesTest {
         cluster.complete(job);
 
         assertThat(isDue()).isTrue();
-        assertThat(rules().interruptedJob()).isEmpty();
+        assertThat(rules().unlistedJob()).isEmpty();
         assertThat(cluster.state().lastGoodBackupMicros(TestCluster.CRIT)).isEmpty();
     }
 
@@ -180,7 +180,7 @@ class ContinuousJobRulesTest {
         }
 
         assertThat(rules().jobs()).hasSizeBetween(31, 40);
-        assertThat(rules().interruptedJob()).isPresent();
+        assertThat(rules().interruptedJob()).isPresent().isEqualTo(rules().unlistedJob());
         assertThat(rules().blockingReason()).contains("no server");
     }
 
