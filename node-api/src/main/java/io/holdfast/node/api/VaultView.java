@@ -91,7 +91,7 @@ public record VaultView(
      * @param backups how many it keeps
      * @param bytes the size of its packs
      * @param written when a backup was last added
-     * @param checked when its backups were last found complete, and its samples intact
+     * @param checked when its backups were last found complete, and its samples intact; absent while a fault is known
      */
     public record Disk(
             UUID id,

@@ -194,8 +194,8 @@ public final class VaultCommand {
             }
         }
 
-        final void print(CommandOutput output, VaultView vault, String verdict) {
-            output.result(vault, "Vault %s (%s) %s.".formatted(name, VaultText.lock(vault), verdict));
+        final void print(CommandOutput output, Object json, VaultView vault, String verdict) {
+            output.result(json, "Vault %s (%s) %s.".formatted(name, VaultText.lock(vault), verdict));
         }
     }
 
@@ -261,6 +261,20 @@ public final class VaultCommand {
             footer = {"", "Example: holdfast vault check offsite"})
     static final class Check extends Named {
 
+        enum Verdict {
+            INTACT(ExitCode.DONE),
+            FAILED(ExitCode.FAILED),
+            UNKNOWN(ExitCode.UNKNOWN);
+
+            final int exitCode;
+
+            Verdict(int exitCode) {
+                this.exitCode = exitCode;
+            }
+        }
+
+        public record Result(Verdict verdict, VaultView vault) {}
+
         @Override
         public int run(ClusterClient cluster, CommandOutput output) {
             Optional<Moment> before = view(cluster).lastChecked();
@@ -268,25 +282,26 @@ public final class VaultCommand {
             // Under steady backups it stays BUSY after the check.
             VaultView vault =
                     follow(cluster, output, now -> now.state() != VaultView.State.BUSY || isCheckedSince(now, before));
-            int exit = exitCode(vault, before);
+            Verdict verdict = verdictOf(vault, before);
             print(
                     output,
+                    new Result(verdict, vault),
                     vault,
-                    switch (exit) {
-                        case ExitCode.DONE -> "is intact";
-                        case ExitCode.UNKNOWN -> "was not checked to the end; repeat the command";
-                        default ->
+                    switch (verdict) {
+                        case INTACT -> "is intact";
+                        case UNKNOWN -> "was not checked to the end; repeat the command";
+                        case FAILED ->
                             vault.state() == VaultView.State.AWAY
                                     ? "was not checked: no disk of it is mounted"
                                     : "is " + formatState(vault);
                     });
-            return exit;
+            return verdict.exitCode;
         }
 
-        static int exitCode(VaultView vault, Optional<Moment> checkedBefore) {
+        private static Verdict verdictOf(VaultView vault, Optional<Moment> checkedBefore) {
             return switch (vault.state()) {
-                case FAILING, AWAY -> ExitCode.FAILED;
-                case UNKNOWN, BUSY, CURRENT -> isCheckedSince(vault, checkedBefore) ? ExitCode.DONE : ExitCode.UNKNOWN;
+                case FAILING, AWAY -> Verdict.FAILED;
+                case UNKNOWN, BUSY, CURRENT -> isCheckedSince(vault, checkedBefore) ? Verdict.INTACT : Verdict.UNKNOWN;
             };
         }
 
@@ -325,11 +340,13 @@ public final class VaultCommand {
                 print(
                         output,
                         vault,
+                        vault,
                         vault.removable() ? "is current: unmount its disk, and it can be pulled" : "is current");
                 return ExitCode.DONE;
             }
             print(
                     output,
+                    vault,
                     vault,
                     (vault.state() == VaultView.State.AWAY ? "has no disk mounted: " : "is not current: ")
                             + formatState(vault));

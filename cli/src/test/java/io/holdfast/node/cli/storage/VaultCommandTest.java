@@ -205,6 +205,11 @@ class VaultCommandTest {
                             .as("%s", said)
                             .isEqualTo(exit);
                 });
+
+        VIEWS.clear();
+        VIEWS.addAll(List.of(shelf(State.CURRENT, 1L), shelf(State.BUSY, 1L), shelf(State.FAILING, null)));
+        assertThat(holdfast("vault", "check", "shelf", "--json")).isEqualTo(ExitCode.FAILED);
+        assertThat(said.toString()).containsPattern("\"verdict\" ?: \"FAILED\"");
     }
 
     @Test

@@ -9,6 +9,7 @@ import io.holdfast.chunk.folder.BucketObjectKey.Kind;
 import io.holdfast.chunk.folder.PackBackend.ByteRange;
 import io.holdfast.chunk.folder.PackLocationMap.ObjectVersion;
 import io.holdfast.common.ErrorText;
+import io.holdfast.common.Intervals;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
@@ -262,7 +263,7 @@ public final class BucketUploader {
     }
 
     private boolean hasElapsed(Instant last, Duration interval) {
-        return Duration.between(last, clock.instant()).abs().compareTo(interval) >= 0;
+        return Intervals.hasElapsed(interval, last, clock.instant());
     }
 
     // ---- Prefix claim

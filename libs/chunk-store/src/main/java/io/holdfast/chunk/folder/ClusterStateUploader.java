@@ -2,6 +2,7 @@ package io.holdfast.chunk.folder;
 
 import io.holdfast.chunk.bucket.Bucket;
 import io.holdfast.chunk.folder.PackLocationMap.ObjectVersion;
+import io.holdfast.common.Intervals;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Path;
@@ -50,7 +51,7 @@ final class ClusterStateUploader {
     }
 
     private boolean hasElapsed(Instant last, Duration time) {
-        return Duration.between(last, clock.instant()).abs().compareTo(time) >= 0;
+        return Intervals.hasElapsed(time, last, clock.instant());
     }
 
     void upload(Bucket bucket, BucketObjectKey name, long lockHorizon) throws IOException {

@@ -1,6 +1,7 @@
 package io.holdfast.chunk.folder;
 
 import io.holdfast.chunk.bucket.Bucket;
+import io.holdfast.chunk.folder.PackLocationMap.ObjectVersion;
 import io.holdfast.standard.Micros;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -31,6 +32,9 @@ final class VaultBucket extends VaultMedium {
 
     /** The versions of each pack's objects, oldest first. */
     private volatile Map<Integer, List<Bucket.Item>> objects = new ConcurrentHashMap<>();
+
+    /** The locks that this medium has set on the objects of packs. Nobody can shorten them. */
+    private final Map<ObjectVersion, Instant> lockedUntil = new ConcurrentHashMap<>();
 
     /** The copy that this medium has written last, if it is not locked. */
     private final Map<ClusterFile, Bucket.Item> unlockedCopies = new ConcurrentHashMap<>();
@@ -64,6 +68,7 @@ final class VaultBucket extends VaultMedium {
             if (!bucket.delete(item.key(), item.version())) {
                 return false;
             }
+            lockedUntil.remove(versionOf(item));
         }
         return true;
     }
@@ -142,14 +147,14 @@ final class VaultBucket extends VaultMedium {
     }
 
     @Override
-    public void write(ClusterFile file, byte[] bytes, Optional<Instant> lockedUntil) throws IOException {
+    public void write(ClusterFile file, byte[] bytes, Optional<Instant> until) throws IOException {
         Bucket.Item copy = create(new BucketObjectKey(kindOf(file), 0, rounds.incrementAndGet(), OWNER).key(), bytes);
-        if (lockedUntil.isPresent()) {
+        if (until.isPresent()) {
             List<Bucket.Item> items = new ArrayList<>(file == ClusterFile.KEYS ? markers() : List.of());
             items.add(copy);
-            lock(items, lockedUntil.get());
+            lock(items, until.get());
         }
-        Bucket.Item replaced = lockedUntil.isPresent() ? unlockedCopies.remove(file) : unlockedCopies.put(file, copy);
+        Bucket.Item replaced = until.isPresent() ? unlockedCopies.remove(file) : unlockedCopies.put(file, copy);
         if (replaced != null) {
             var _ = delete(List.of(replaced));
         }
@@ -213,7 +218,7 @@ final class VaultBucket extends VaultMedium {
         PackLocationMap map = new PackLocationMap(pack);
         map.length = data.bytes();
         map.writtenMicros = Micros.of(data.written());
-        map.dataObject = new PackLocationMap.ObjectVersion(data.key(), data.version());
+        map.dataObject = versionOf(data);
         map.storedRanges = ByteRanges.whole(data.bytes());
         map.liveRanges = map.storedRanges;
         String key = new BucketObjectKey(BucketObjectKey.Kind.MAP, pack, rounds.incrementAndGet(), OWNER).key();
@@ -249,7 +254,15 @@ final class VaultBucket extends VaultMedium {
 
     @Override
     void lock(int pack, Instant until) throws IOException {
-        lock(objectsOf(pack), until);
+        List<Bucket.Item> items = objectsOf(pack).stream()
+                .filter(item -> until.isAfter(lockedUntil.getOrDefault(versionOf(item), Instant.MIN)))
+                .toList();
+        lock(items, until);
+        items.forEach(item -> lockedUntil.put(versionOf(item), until));
+    }
+
+    private static ObjectVersion versionOf(Bucket.Item item) {
+        return new ObjectVersion(item.key(), item.version());
     }
 
     /** The maps go first, since a map without its bytes would look like damage. */

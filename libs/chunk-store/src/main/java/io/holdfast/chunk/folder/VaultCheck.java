@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -16,6 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BinaryOperator;
 import java.util.random.RandomGenerator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -34,11 +36,8 @@ public final class VaultCheck {
     private final Instant now;
     private final Instant beforeGrace;
 
-    /**
-     * @param damagedPacks how many had vanished, or failed a sample
-     * @param unreadablePacks how many have a backup whose header cannot be read
-     */
-    public record Result(int damagedPacks, int unreadablePacks, long freedBytes) {}
+    /** @param damagedPacks how many had vanished, or failed a sample */
+    public record Result(int damagedPacks, long freedBytes) {}
 
     /** @param listedAt a time before the writer was created */
     public VaultCheck(VaultWriter writer, Instant listedAt) {
@@ -65,7 +64,10 @@ public final class VaultCheck {
         }
         Set<Integer> damaged = sample(random);
         damaged.addAll(writer.lostPacks);
+        damaged.addAll(index.unreadableHeaders.keySet());
         doom(damaged.stream().filter(index.packs::containsKey).toList());
+        replaceHeaders();
+        Set<Integer> vanished = vanishedPacks();
 
         VaultWalk marks = new VaultWalk(medium, index, writer.source, Optional.empty());
         List<VaultBackup> backups = index.backups().stream()
@@ -80,7 +82,7 @@ public final class VaultCheck {
                             writer.hasLocks() ? VaultWriter.lockDate(backup.until()) : Instant.EPOCH);
         }
         // What lies below a missing frame looks unused.
-        if (mayFree && isComplete && index.unreadablePacks.isEmpty()) {
+        if (mayFree && isComplete && index.unreadablePacks() == 0) {
             freed += free(marks.usedBytes);
         }
         Map<Integer, Instant> dates = new HashMap<>(marks.neededUntil);
@@ -89,13 +91,13 @@ public final class VaultCheck {
         writer.lock(dates);
 
         boolean needsRepair = !isComplete
-                || !damaged.isEmpty()
                 || marks.usedBytes.keySet().stream()
                         .anyMatch(pack -> index.doomedAt(pack).isPresent());
-        List<UUID> incomplete = needsRepair ? repair(backups, damaged) : List.of();
+        Set<UUID> incomplete = needsRepair ? repair(backups) : Set.of();
+        VaultContents.recordCheck(index.mirror, writer.options.clock().instant(), incomplete, vanished);
         removeSpentNotes();
-        VaultContents.recordCheck(index.mirror, writer.options.clock().instant(), incomplete);
-        return new Result(damaged.size(), index.unreadablePacks.size(), freed);
+        damaged.addAll(vanished);
+        return new Result(damaged.size(), freed);
     }
 
     private boolean isOld(int pack) {
@@ -120,7 +122,7 @@ public final class VaultCheck {
         Concurrently.forEach(
                 samples.stream().map(ChunkIndex.Located::pack).distinct().toList(), pack -> {
                     if (!Arrays.equals(medium.readIndex(pack), index.mirror.files.index(pack))) {
-                        writer.rewriteIndex(pack);
+                        medium.writeIndex(pack, index.mirror.files.index(pack));
                     }
                 });
         return damaged;
@@ -172,26 +174,61 @@ public final class VaultCheck {
         return bytes;
     }
 
-    /** Sends what is missing or in doomed packs, and returns the backups that stay incomplete. */
-    private List<UUID> repair(List<VaultBackup> backups, Set<Integer> damaged) throws IOException {
-        List<Integer> replaced =
-                damaged.stream().filter(index.backupsByPack::containsKey).toList();
-        Set<ChunkId> lostHeaders = replaced.stream()
-                .flatMap(pack -> index.backupsByPack.getOrDefault(pack, List.of()).stream())
-                .map(VaultBackup::header)
-                .collect(Collectors.toSet());
-        List<UUID> incomplete = new ArrayList<>();
+    /**
+     * Writes the PIECE frames of damaged packs again, also those of incomplete backups, of which nothing else would tell. A pack stays while
+     * it has a frame that is nowhere else.
+     */
+    private void replaceHeaders() throws IOException {
+        Map<Boolean, List<Integer>> byDoom = index.backupsByPack.keySet().stream()
+                .filter(pack -> index.keptUntil(pack).isPresent())
+                .collect(Collectors.partitioningBy(pack -> index.doomedAt(pack).isPresent()));
+        Map<ChunkId, Instant> safeUntil = new HashMap<>();
+        for (int pack : byDoom.getOrDefault(false, List.of())) {
+            Instant until = index.keptUntil(pack).orElseThrow();
+            index.headersIn(pack)
+                    .forEach(id -> safeUntil.merge(id, until, BinaryOperator.maxBy(Comparator.naturalOrder())));
+        }
         Map<Instant, List<PieceHeader>> again = new HashMap<>();
-        for (VaultBackup backup : backups) {
-            Optional<PieceHeader> header = writer.send(backup);
-            if (header.isEmpty()) {
-                incomplete.add(backup.id());
-            } else if (lostHeaders.contains(backup.header())) {
-                again.computeIfAbsent(backup.until(), _ -> new ArrayList<>()).add(header.get());
+        List<Integer> replaced = new ArrayList<>();
+        for (int pack : byDoom.getOrDefault(true, List.of())) {
+            Instant until = index.keptUntil(pack).orElseThrow();
+            boolean hasAll = true;
+            for (ChunkId id : index.headersIn(pack)) {
+                if (safeUntil.getOrDefault(id, Instant.MIN).isBefore(until)) {
+                    Optional<PieceHeader> header = writer.header(id);
+                    header.ifPresent(again.computeIfAbsent(until, _ -> new ArrayList<>())::add);
+                    hasAll &= header.isPresent();
+                }
+            }
+            if (hasAll || writer.lostPacks.contains(pack)) {
+                replaced.add(pack);
             }
         }
-        writer.commit(again, () -> {});
+        if (!again.isEmpty()) {
+            writer.commit(again, () -> {});
+        }
         var _ = delete(replaced);
+    }
+
+    /** The packs of backups that are gone before their date, and that this node has no copy of. */
+    private Set<Integer> vanishedPacks() {
+        return index.notes.stream()
+                .map(VaultNote::pack)
+                .filter(pack -> index.keptUntil(pack).filter(now::isBefore).isPresent()
+                        && index.doomedAt(pack).isEmpty()
+                        && !index.packs.containsKey(pack))
+                .collect(Collectors.toSet());
+    }
+
+    /** Sends what is missing or in doomed packs, and returns the backups that stay incomplete. */
+    private Set<UUID> repair(List<VaultBackup> backups) throws IOException {
+        Set<UUID> incomplete = new HashSet<>();
+        for (VaultBackup backup : backups) {
+            if (writer.send(backup).isEmpty()) {
+                incomplete.add(backup.id());
+            }
+        }
+        writer.commit(Map.of(), () -> {});
         return incomplete;
     }
 

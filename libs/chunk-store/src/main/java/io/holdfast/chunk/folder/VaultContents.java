@@ -8,9 +8,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Instant;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -28,6 +26,8 @@ import java.util.stream.Stream;
  * @param written when a backup was last added
  * @param checked when the last check ended
  * @param incomplete the backups that this check could not complete
+ * @param vanishedPacks how many packs of backups that this node never saw were gone before their date, at that check
+ * @param unreadablePacks how many packs have a backup whose header cannot be read
  */
 public record VaultContents(
         UUID id,
@@ -35,8 +35,10 @@ public record VaultContents(
         long bytes,
         Optional<Instant> written,
         Optional<Instant> checked,
-        Set<UUID> incomplete) {
-    /** In the mirror. It lists the incomplete backups, and has the time of the check. */
+        Set<UUID> incomplete,
+        int vanishedPacks,
+        int unreadablePacks) {
+    /** In the mirror. It has a line for each incomplete backup and each vanished pack, and the time of the check. */
     private static final String CHECK_FILE = "CHECKED";
 
     public VaultContents {
@@ -47,10 +49,9 @@ public record VaultContents(
     static VaultContents of(VaultIndex index) throws IOException {
         Path check = index.mirror.folder.resolve(CHECK_FILE);
         boolean isChecked = Files.exists(check);
-        Set<UUID> incomplete = new HashSet<>();
-        if (isChecked) {
-            Files.readAllLines(check).forEach(line -> Uuids.parse(line).ifPresent(incomplete::add));
-        }
+        List<String> faults = isChecked ? Files.readAllLines(check) : List.of();
+        Set<UUID> incomplete =
+                faults.stream().flatMap(line -> Uuids.parse(line).stream()).collect(Collectors.toSet());
         return new VaultContents(
                 index.mirror.id,
                 index.backups().stream()
@@ -63,15 +64,23 @@ public record VaultContents(
                         .map(VaultMedium.Pack::written)
                         .max(Comparator.naturalOrder()),
                 isChecked ? Optional.of(Files.getLastModifiedTime(check).toInstant()) : Optional.empty(),
-                incomplete);
+                incomplete,
+                faults.size() - incomplete.size(),
+                index.unreadablePacks());
     }
 
-    static void recordCheck(VaultMirror mirror, Instant time, Collection<UUID> incomplete) throws IOException {
+    /** Whether no fault is known. */
+    public boolean isIntact() {
+        return incomplete.isEmpty() && vanishedPacks == 0 && unreadablePacks == 0;
+    }
+
+    static void recordCheck(VaultMirror mirror, Instant time, Set<UUID> incomplete, Set<Integer> vanishedPacks)
+            throws IOException {
         Path check = mirror.folder.resolve(CHECK_FILE);
         DiskIo.REAL.replace(
                 check,
-                incomplete.stream()
-                        .map(id -> id + "\n")
+                Stream.concat(incomplete.stream(), vanishedPacks.stream())
+                        .map(fault -> fault + "\n")
                         .collect(Collectors.joining())
                         .getBytes(StandardCharsets.US_ASCII));
         Files.setLastModifiedTime(check, FileTime.from(time));

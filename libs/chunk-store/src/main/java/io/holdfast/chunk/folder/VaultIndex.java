@@ -29,7 +29,9 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.BinaryOperator;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
+import java.util.stream.Stream;
 
 /** The frames, backups and notes of a vault, loaded from its {@link VaultMirror}. For one thread. */
 final class VaultIndex implements Closeable {
@@ -41,8 +43,8 @@ final class VaultIndex implements Closeable {
     /** The backups in each pack that has PIECE frames. Such a pack has nothing else, and one date. */
     final Map<Integer, List<VaultBackup>> backupsByPack = new HashMap<>();
 
-    /** The packs with a PIECE frame that cannot be read. What that backup needs is unknown. */
-    final Set<Integer> unreadablePacks = new HashSet<>();
+    /** By pack, the PIECE frames that cannot be read. What their backups need is unknown. */
+    final Map<Integer, List<ChunkId>> unreadableHeaders = new HashMap<>();
 
     private final Map<Integer, Long> keptUntil = new HashMap<>();
     private final Map<Integer, Long> doomedAt = new HashMap<>();
@@ -85,7 +87,9 @@ final class VaultIndex implements Closeable {
         Optional<PieceHeader> header = header(at);
         header.ifPresentOrElse(
                 found -> backups.add(VaultBackup.of(at.id(), found.record(), seriesOf.apply(found.record()))),
-                () -> unreadablePacks.add(at.pack()));
+                () -> unreadableHeaders
+                        .computeIfAbsent(at.pack(), _ -> new ArrayList<>())
+                        .add(at.id()));
     }
 
     private Optional<PieceHeader> header(ChunkIndex.Located at) throws IOException {
@@ -152,6 +156,24 @@ final class VaultIndex implements Closeable {
         return !doomedAt.containsKey(pack) && !backupsByPack.containsKey(pack);
     }
 
+    /** How many packs have an unreadable PIECE frame of which no pack has an intact copy. */
+    int unreadablePacks() {
+        Set<ChunkId> readable = unreadableHeaders.isEmpty()
+                ? Set.of()
+                : backups().stream().map(VaultBackup::header).collect(Collectors.toSet());
+        return (int) unreadableHeaders.values().stream()
+                .filter(ids -> !readable.containsAll(ids))
+                .count();
+    }
+
+    /** The PIECE frames of a pack, readable or not. */
+    List<ChunkId> headersIn(int pack) {
+        return Stream.concat(
+                        backupsByPack.getOrDefault(pack, List.of()).stream().map(VaultBackup::header),
+                        unreadableHeaders.getOrDefault(pack, List.of()).stream())
+                .toList();
+    }
+
     /** Each backup once, with its latest date. */
     List<VaultBackup> backups() {
         Map<ChunkId, VaultBackup> latest = new HashMap<>();
@@ -169,7 +191,7 @@ final class VaultIndex implements Closeable {
                 frames.firstAfter(new LogPosition(pack, 0)), frames.firstAfter(new LogPosition(pack, Long.MAX_VALUE)));
         var _ = frames.remove(numbers);
         backupsByPack.remove(pack);
-        unreadablePacks.remove(pack);
+        unreadableHeaders.remove(pack);
         mirror.forget(pack);
         return Objects.requireNonNull(packs.remove(pack)).bytes();
     }

@@ -115,6 +115,7 @@ public abstract sealed class VaultMedium implements Closeable permits VaultFolde
     /** Returns fewer bytes only where the pack ends. */
     abstract byte[] read(int pack, long offset, int length) throws IOException;
 
+    /** Locks a pack and its index. Sends no request for a lock that this medium has set. */
     abstract void lock(int pack, Instant until) throws IOException;
 
     /** @return false if a lock keeps it */

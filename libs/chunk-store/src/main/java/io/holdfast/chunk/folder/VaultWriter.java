@@ -1,9 +1,11 @@
 package io.holdfast.chunk.folder;
 
+import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.FrameRepairer;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.StoreException;
+import io.holdfast.common.Intervals;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Epoch;
 import java.io.Closeable;
@@ -20,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -80,7 +81,6 @@ public final class VaultWriter implements Closeable {
 
     private final boolean hasLocks;
     private final VaultUploader uploader;
-    private final Map<Integer, Instant> lockedUntil = new ConcurrentHashMap<>();
     private final Set<VaultNote> listedNotes;
     /** The listed packs that the index has not, or with another length. */
     private final Map<Integer, Long> ignoredPacks = new HashMap<>();
@@ -174,7 +174,7 @@ public final class VaultWriter implements Closeable {
         requireSameNotes();
         Duration maxAge =
                 Collections.min(List.of(MAX_LISTING_AGE, options.grace().dividedBy(4)));
-        if (Duration.between(listedAt, now).abs().compareTo(maxAge) >= 0) {
+        if (Intervals.hasElapsed(maxAge, listedAt, now)) {
             Map<Integer, Long> known = new HashMap<>(ignoredPacks);
             index.packs.forEach((number, pack) ->
                     known.putAll(lostPacks.contains(number) ? Map.of() : Map.of(number, pack.bytes())));
@@ -201,9 +201,14 @@ public final class VaultWriter implements Closeable {
                 Math.ceilDiv(until.getEpochSecond(), LOCK_PERIOD.toSeconds()) * LOCK_PERIOD.toSeconds());
     }
 
+    /** Reads a PIECE frame from wherever it is intact. */
+    Optional<PieceHeader> header(ChunkId id) throws IOException {
+        return walk.header(id);
+    }
+
     /** Sends what a backup needs, and returns its header unless frames are nowhere to be had. It counts only after {@link #commit}. */
     public Optional<PieceHeader> send(VaultBackup backup) throws IOException {
-        Optional<PieceHeader> header = walk.header(backup.header());
+        Optional<PieceHeader> header = header(backup.header());
         return header.isPresent() && walk.walk(header.get().root(), hasLocks ? lockDate(backup.until()) : Instant.EPOCH)
                 ? header
                 : Optional.empty();
@@ -248,20 +253,9 @@ public final class VaultWriter implements Closeable {
         Instant now = options.clock().instant();
         Concurrently.forEach(
                 dates.entrySet().stream()
-                        .filter(date -> hasLocks
-                                && date.getValue().isAfter(now)
-                                && date.getValue().isAfter(lockedUntil.getOrDefault(date.getKey(), now)))
+                        .filter(date -> hasLocks && date.getValue().isAfter(now))
                         .toList(),
-                date -> {
-                    medium.lock(date.getKey(), date.getValue());
-                    lockedUntil.put(date.getKey(), date.getValue());
-                });
-    }
-
-    /** Writes an index that the vault has lost. A new object needs its own lock. */
-    void rewriteIndex(int pack) throws IOException {
-        medium.writeIndex(pack, index.mirror.files.index(pack));
-        lockedUntil.remove(pack);
+                date -> medium.lock(date.getKey(), date.getValue()));
     }
 
     void add(List<VaultNote> notes) throws IOException {

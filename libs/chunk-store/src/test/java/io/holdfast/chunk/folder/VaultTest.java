@@ -99,7 +99,10 @@ class VaultTest {
     }
 
     private VaultWriter writer(Epoch epoch) throws IOException {
-        VaultMedium medium = medium();
+        return writer(epoch, medium());
+    }
+
+    private VaultWriter writer(Epoch epoch, VaultMedium medium) throws IOException {
         return new VaultWriter(
                 medium,
                 medium.marker(CLUSTER).orElseThrow(),
@@ -318,14 +321,10 @@ class VaultTest {
         for (Path pack : files(".pack")) {
             Path index = Path.of(pack.toString().replace(".pack", ".idx"));
             byte[] bytes = Files.readAllBytes(pack);
-            bytes[bytes.length - 5] ^= 1;
             switch (damage) {
-                case "flipped" -> Files.write(pack, bytes);
+                case "flipped" -> flip(pack);
                 case "cut" -> Files.write(pack, Arrays.copyOf(bytes, bytes.length - 5));
-                case "deleted" -> {
-                    Files.delete(pack);
-                    Files.delete(index);
-                }
+                case "deleted" -> delete(pack);
                 case "index deleted" -> Files.delete(index);
                 default -> Files.write(index, new byte[80]);
             }
@@ -355,8 +354,7 @@ class VaultTest {
         prepare(Place.FOLDER);
         VaultBackup backup = copy(LOCAL, backup(30, 0, 20));
         site.clear();
-        Files.delete(files(".pack").getFirst());
-        Files.delete(files(".idx").getFirst());
+        delete(files(".pack").getFirst());
         List<Path> rest = files(".pack");
         for (int day = 0; day < 3; day++) {
             pass(2);
@@ -365,6 +363,101 @@ class VaultTest {
         assertThat(contents(LOCAL).backups()).isEmpty();
         assertThat(contents(LOCAL).incomplete()).containsExactly(backup.id());
         assertThat(files(".pack")).containsAll(rest);
+    }
+
+    private void delete(Path pack) throws IOException {
+        Files.delete(pack);
+        Files.delete(Path.of(pack.toString().replace(".pack", ".idx")));
+    }
+
+    private static void flip(Path pack) throws IOException {
+        byte[] bytes = Files.readAllBytes(pack);
+        bytes[bytes.length - 5] ^= 1;
+        Files.write(pack, bytes);
+    }
+
+    @Test
+    void aBackupThatHasLostItsHeaderAndChunksStaysKnownAsIncomplete() throws Exception {
+        prepare(Place.FOLDER);
+        VaultBackup backup = copy(LOCAL, backup(30, 0, 20));
+        site.clear();
+        delete(files(".pack").getFirst());
+        delete(files(".pack").getLast());
+        for (int day = 0; day < 3; day++) {
+            var _ = check(LOCAL);
+            assertThat(contents(LOCAL).incomplete()).containsExactly(backup.id());
+            pass(2);
+        }
+        assertThat(inventory()).containsOnlyOnce(backup.header());
+    }
+
+    @Test
+    void aNewLeaderKeepsAnUnreadableHeaderAndItsChunksUntilTheSiteGivesIt() throws Exception {
+        prepare(Place.FOLDER);
+        VaultBackup backup = copy(LOCAL, backup(30, 0, 20));
+        var _ = copy(LOCAL, backup(20, 30, 31));
+        flip(files(".pack").get(files(".pack").size() - 3));
+        byte[] header = site.remove(backup.header());
+        List<Path> packs = files(".pack");
+        for (int day = 0; day < 3; day++) {
+            pass(2);
+            var _ = check(DR);
+            assertThat(contents(DR).unreadablePacks()).isOne();
+            assertThat(contents(DR).isIntact()).isFalse();
+        }
+        assertThat(files(".pack")).isEqualTo(packs);
+
+        site.put(backup.header(), header);
+        var _ = check(DR);
+        assertThat(contents(DR).isIntact()).isTrue();
+        assertThat(contents(DR).backups()).containsEntry(backup.id(), backup.until());
+        assertWhole(backup);
+    }
+
+    @Test
+    void aRepairOfAHeaderThatBrokeOffIsFinishedByTheNextCheck() throws Exception {
+        prepare(Place.FOLDER);
+        VaultBackup backup = copy(LOCAL, backup(30, 0, 6));
+        flip(files(".pack").getLast());
+        interference = _ -> {
+            throw new IOException("the link is cut");
+        };
+        assertThatThrownBy(() -> check(LOCAL)).hasMessage("the link is cut");
+        interference = _ -> {};
+
+        var _ = check(LOCAL);
+
+        assertWhole(backup);
+    }
+
+    @Test
+    void aNewLeaderTellsOnceOfBackupsThatHaveVanished() throws Exception {
+        prepare(Place.FOLDER);
+        var _ = copy(LOCAL, backup(30, 0, 6));
+        delete(files(".pack").getLast());
+
+        var _ = check(DR);
+        assertThat(contents(DR).vanishedPacks()).isOne();
+        assertThat(contents(DR).isIntact()).isFalse();
+        var _ = check(DR);
+        assertThat(contents(DR).isIntact()).isTrue();
+    }
+
+    @Test
+    void aCheckAsksForNoLockThatItsLeaderHasSet() throws Exception {
+        prepare(Place.LOCKED_BUCKET);
+        VaultMedium medium = medium();
+        try (VaultWriter writer = writer(LOCAL, medium)) {
+            commit(writer, backup(30, 0, 30));
+        }
+        bucket.fails = request -> request.startsWith("lock");
+        try (VaultWriter writer = writer(LOCAL, medium)) {
+            assertThat(new VaultCheck(writer, now)
+                            .run(new SplittableRandom(1), true, Set.of())
+                            .damagedPacks())
+                    .isZero();
+        }
+        assertThatThrownBy(() -> check(DR)).as("a new leader asks").hasMessage("The bucket is away");
     }
 
     @Test

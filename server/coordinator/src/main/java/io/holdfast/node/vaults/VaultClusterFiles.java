@@ -2,6 +2,7 @@ package io.holdfast.node.vaults;
 
 import io.holdfast.chunk.folder.VaultMedium;
 import io.holdfast.common.InputFiles;
+import io.holdfast.common.Intervals;
 import io.holdfast.node.init.StoreKeysFile;
 import io.holdfast.node.state.StateResources;
 import io.holdfast.replication.state.ClusterState;
@@ -35,11 +36,8 @@ final class VaultClusterFiles {
     }
 
     boolean isDue() {
-        return node.stateStore().appliedIndex() != writtenIndex && hasElapsed(writtenAt, MIN_INTERVAL);
-    }
-
-    private boolean hasElapsed(Instant since, Duration time) {
-        return Duration.between(since, node.clock().instant()).abs().compareTo(time) >= 0;
+        return node.stateStore().appliedIndex() != writtenIndex
+                && Intervals.hasElapsed(MIN_INTERVAL, writtenAt, node.clock().instant());
     }
 
     /** @param lockedUntil the latest lock of any backup; empty without locks */
@@ -53,7 +51,8 @@ final class VaultClusterFiles {
             keysLockedUntil = lockedUntil.orElse(keysLockedUntil);
         }
         // One locked copy a day is enough, since a recovery finds the later backups by itself.
-        Optional<Instant> recordLock = lockedUntil.filter(_ -> isLockLonger || hasElapsed(lockedAt, LOCK_INTERVAL));
+        Optional<Instant> recordLock = lockedUntil.filter(_ -> isLockLonger
+                || Intervals.hasElapsed(LOCK_INTERVAL, lockedAt, node.clock().instant()));
         medium.write(VaultMedium.ClusterFile.RECORD, node.record().seal(), recordLock);
         writtenIndex = index;
         writtenAt = node.clock().instant();

@@ -8,6 +8,7 @@ import io.holdfast.chunk.folder.VaultMarker;
 import io.holdfast.chunk.folder.VaultMedium;
 import io.holdfast.chunk.folder.VaultWriter;
 import io.holdfast.common.ErrorText;
+import io.holdfast.common.Intervals;
 import io.holdfast.node.api.VaultView;
 import io.holdfast.node.retention.RetentionService;
 import io.holdfast.replication.state.ClusterState;
@@ -45,6 +46,9 @@ final class VaultFeeder {
     /** How often dates are renewed, and an idle bucket is asked. */
     private static final Duration REVIEW_INTERVAL = Duration.ofHours(1);
 
+    /** More than is ever in flight, so a round that has sent this much has overcome the problem of the round before. */
+    private static final long RECOVERED_BYTES = 512 << 20;
+
     private static final Duration MAX_PAUSE = Duration.ofSeconds(2);
     private static final Duration MAX_RETRY_DELAY = Duration.ofMinutes(1);
 
@@ -63,6 +67,7 @@ final class VaultFeeder {
     private volatile VaultStatus status = VaultStatus.UNKNOWN;
     private volatile long plannedIndex = -1;
     private volatile int doneChecks;
+    private volatile long sentBeforeRound;
     private volatile Optional<VaultView.Rescued> rescued = Optional.empty();
 
     // Confined to the thread.
@@ -70,7 +75,6 @@ final class VaultFeeder {
     private @Nullable VaultSession session;
     private List<VaultBackup> listed = List.of();
     private Instant reviewedAt = Instant.EPOCH;
-    private int unreadablePacks;
 
     VaultFeeder(Resource resource, Epoch epoch, Vaults.Node node, VaultAccess access) {
         this.resource = resource;
@@ -116,7 +120,10 @@ final class VaultFeeder {
     /** A vault is current only if the feeder has seen every backup of the cluster state. */
     VaultView view(long appliedIndex) {
         boolean isBehind = plannedIndex < appliedIndex || doneChecks != askedChecks.get();
-        VaultStatus now = status;
+        VaultStatus known = status;
+        boolean hasRecovered =
+                known.state() == VaultView.State.BUSY && pacer.sentBytes() - sentBeforeRound > RECOVERED_BYTES;
+        VaultStatus now = hasRecovered ? known.with(VaultView.State.BUSY, Optional.empty()) : known;
         boolean isCheckAsked = doneChecks != askedChecks.get() && now.state() == VaultView.State.FAILING;
         return (isCheckAsked || (isBehind && now.state() == VaultView.State.CURRENT)
                         ? now.with(VaultView.State.BUSY)
@@ -137,13 +144,13 @@ final class VaultFeeder {
             while (mayFeed()) {
                 int asked = askedChecks.get();
                 long began = System.nanoTime();
-                long sent = pacer.sentBytes();
+                sentBeforeRound = pacer.sentBytes();
                 boolean isOk = tryRound(asked != doneChecks);
                 doneChecks = asked;
                 retryDelay =
                         isOk ? POLL_INTERVAL : Collections.min(List.of(retryDelay.multipliedBy(2), MAX_RETRY_DELAY));
                 // Planning reads every backup, which in a large cluster must not become the leader's main work.
-                long tookMillis = sent == pacer.sentBytes() ? (System.nanoTime() - began) / 1_000_000 : 0;
+                long tookMillis = sentBeforeRound == pacer.sentBytes() ? (System.nanoTime() - began) / 1_000_000 : 0;
                 Thread.sleep(Math.min(MAX_PAUSE.toMillis(), 4 * tookMillis));
                 awaitWork(retryDelay, isOk);
             }
@@ -196,7 +203,7 @@ final class VaultFeeder {
     /** Returns false if it must be repeated. */
     private boolean round(boolean isCheckAsked) throws IOException {
         Instant now = node.clock().instant();
-        boolean isReview = Duration.between(reviewedAt, now).abs().compareTo(REVIEW_INTERVAL) >= 0;
+        boolean isReview = Intervals.hasElapsed(REVIEW_INTERVAL, reviewedAt, now);
         long index = node.stateStore().appliedIndex();
         boolean hasNews = isReview || index != plannedIndex;
         if (isReview) {
@@ -292,7 +299,7 @@ final class VaultFeeder {
             check(open, true);
             publish(open, failed);
         }
-        status = status.settled(failed.size(), unreadablePacks);
+        status = status.settled(failed.size());
         return failed.isEmpty();
     }
 
@@ -312,8 +319,7 @@ final class VaultFeeder {
         // A backup that could not be given its later date must not be deleted at its earlier one.
         Set<ChunkId> spared =
                 due(open.writer().backups()).stream().map(VaultBackup::header).collect(Collectors.toSet());
-        unreadablePacks =
-                open.check(mayFree && node.mayExpire().getAsBoolean(), spared).unreadablePacks();
+        open.check(mayFree && node.mayExpire().getAsBoolean(), spared);
     }
 
     private List<VaultBackup> due(Collection<VaultBackup> kept) {

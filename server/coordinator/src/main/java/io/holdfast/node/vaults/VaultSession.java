@@ -9,6 +9,7 @@ import io.holdfast.chunk.folder.VaultContents;
 import io.holdfast.chunk.folder.VaultMarker;
 import io.holdfast.chunk.folder.VaultMedium;
 import io.holdfast.chunk.folder.VaultWriter;
+import io.holdfast.common.Intervals;
 import java.io.Closeable;
 import java.io.IOException;
 import java.security.SecureRandom;
@@ -114,12 +115,11 @@ final class VaultSession implements Closeable {
     boolean isCheckDue(VaultContents contents) {
         Duration interval = contents.incomplete().isEmpty() ? CHECK_INTERVAL : REPAIR_INTERVAL;
         return contents.checked()
-                .map(last ->
-                        Duration.between(last, node.clock().instant()).abs().compareTo(interval) >= 0)
+                .map(last -> Intervals.hasElapsed(interval, last, node.clock().instant()))
                 .orElse(true);
     }
 
-    VaultCheck.Result check(boolean mayFree, Set<ChunkId> spared) throws IOException {
+    void check(boolean mayFree, Set<ChunkId> spared) throws IOException {
         Instant listedAt = node.clock().instant();
         reopen();
         VaultCheck.Result result = new VaultCheck(writer, listedAt).run(new SecureRandom(), mayFree, spared);
@@ -130,7 +130,6 @@ final class VaultSession implements Closeable {
                         result.damagedPacks(),
                         result.freedBytes());
         reopen();
-        return result;
     }
 
     void reopen() throws IOException {

@@ -43,7 +43,7 @@ record VaultStatus(
         return new VaultStatus(next, problem, locks, disks, present, waiting, waitingSince);
     }
 
-    private VaultStatus with(VaultView.State next, Optional<String> why) {
+    VaultStatus with(VaultView.State next, Optional<String> why) {
         return new VaultStatus(next, why, locks, disks, present, waiting, waitingSince);
     }
 
@@ -96,15 +96,21 @@ record VaultStatus(
     }
 
     /** The status after a round that has ended without an error. */
-    VaultStatus settled(int uncopied, int unreadablePacks) {
-        Set<UUID> incomplete = disks.getFirst().incomplete();
+    VaultStatus settled(int uncopied) {
+        VaultContents disk = disks.getFirst();
+        Set<UUID> incomplete = disk.incomplete();
         if (!incomplete.isEmpty()) {
             return failing("%s in it lack chunks that this site does not have either, such as %s"
                     .formatted(Counts.of(incomplete.size(), "backup"), Collections.min(incomplete)));
         }
-        if (unreadablePacks > 0) {
+        if (disk.unreadablePacks() > 0) {
             return failing("The headers of backups in %s cannot be read, so no space is freed"
-                    .formatted(Counts.of(unreadablePacks, "pack")));
+                    .formatted(Counts.of(disk.unreadablePacks(), "pack")));
+        }
+        if (disk.vanishedPacks() > 0) {
+            return failing(
+                    "The backups in %s have vanished from it. It has those again that the cluster still lists. The next check ends this message"
+                            .formatted(Counts.of(disk.vanishedPacks(), "pack")));
         }
         return uncopied == 0
                 ? with(VaultView.State.CURRENT, Optional.empty())
@@ -147,7 +153,10 @@ record VaultStatus(
                                 disk.backups().size(),
                                 disk.bytes(),
                                 disk.written().map(Moment::at).orElse(null),
-                                disk.checked().map(Moment::at).orElse(null)))
+                                disk.checked()
+                                        .filter(_ -> disk.isIntact())
+                                        .map(Moment::at)
+                                        .orElse(null)))
                         .toList(),
                 rescued.orElse(null));
     }
