@@ -28,6 +28,7 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.stream.Gatherers;
@@ -42,6 +43,9 @@ final class AzureBucket implements Bucket {
     private interface Call<T> {
         T run(BlobContainerClient container) throws IOException;
     }
+
+    /** Blocks are on the heap, so only two uploads have any at a time. */
+    private final Semaphore waves = new Semaphore(2, true);
 
     private final AzureConnection connection;
     private final BucketLocation location;
@@ -157,13 +161,18 @@ final class AzureBucket implements Bucket {
             throws IOException {
         List<String> ids = new ArrayList<>();
         for (long at = 0; at < bytes; ) {
-            List<byte[]> blocks = new ArrayList<>();
-            for (; at < bytes && blocks.size() < MAX_CONCURRENT_BLOCKS; at += PART_BYTES) {
-                blocks.add(source.part(at, bytes));
+            waves.acquireUninterruptibly();
+            try {
+                List<byte[]> blocks = new ArrayList<>();
+                for (; at < bytes && blocks.size() < MAX_CONCURRENT_BLOCKS; at += PART_BYTES) {
+                    blocks.add(source.part(at, bytes));
+                }
+                blocks.stream()
+                        .gather(Gatherers.mapConcurrent(MAX_CONCURRENT_BLOCKS, block -> stageBlock(blob, block)))
+                        .forEach(ids::add);
+            } finally {
+                waves.release();
             }
-            blocks.stream()
-                    .gather(Gatherers.mapConcurrent(MAX_CONCURRENT_BLOCKS, block -> stageBlock(blob, block)))
-                    .forEach(ids::add);
         }
         blob.commitBlockListWithResponse(
                 new BlockBlobCommitBlockListOptions(ids).setRequestConditions(conditions), null, Context.NONE);

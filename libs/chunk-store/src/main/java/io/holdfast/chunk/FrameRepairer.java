@@ -58,6 +58,22 @@ public final class FrameRepairer {
     public interface Sink {
         /** @param frame a complete frame, which the sink may keep */
         void accept(byte[] frame) throws IOException;
+
+        /** For a caller that has just verified the frame against this id. */
+        default void accept(ChunkId id, byte[] frame) throws IOException {
+            accept(frame);
+        }
+    }
+
+    /** A sink that needs the ids, and hashes only the frames that come without one. */
+    public interface SinkById extends Sink {
+        @Override
+        void accept(ChunkId id, byte[] frame) throws IOException;
+
+        @Override
+        default void accept(byte[] frame) throws IOException {
+            accept(Frame.id(frame), frame);
+        }
     }
 
     private final ChunkStore store;

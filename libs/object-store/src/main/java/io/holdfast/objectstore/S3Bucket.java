@@ -5,13 +5,13 @@ import io.holdfast.chunk.bucket.Bucket;
 import io.holdfast.chunk.bucket.BucketSettings;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
 import java.io.InterruptedIOException;
 import java.nio.file.NoSuchFileException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Base64;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -22,6 +22,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.core.exception.RetryableException;
 import software.amazon.awssdk.core.sync.RequestBody;
@@ -39,6 +40,10 @@ import software.amazon.awssdk.utils.Md5Utils;
 /** A {@link Bucket} over the S3 protocol. Objects larger than {@link #PART_BYTES} are uploaded in parallel parts. */
 final class S3Bucket implements Bucket {
     private static final int MAX_CONCURRENT_PARTS = 4;
+
+    /** Enough for the sixteen parts that a vault has in flight, on a 1 Mbit/s link. */
+    private static final Duration PART_TIMEOUT = Duration.ofMinutes(20);
+
     private static final int BAD_REQUEST = 400;
     private static final int PRECONDITION_FAILED = 412;
     private static final int RANGE_NOT_SATISFIABLE = 416;
@@ -169,7 +174,7 @@ final class S3Bucket implements Bucket {
     public Capabilities probe() throws IOException {
         boolean locks = hasObjectLock();
         String key = "probe/" + UUID.randomUUID();
-        String id = call("write to", "s3:PutObject", () -> put(key, new byte[] {1}, false));
+        String id = call("write to", "s3:PutObject", () -> put(key, Payload.of(new byte[] {1}), false));
         boolean refused = call("write to", "s3:PutObject", () -> rejectsOverwrite(key));
         conditionalPuts = Arrays.equals(read(key, LATEST_VERSION, 0, 1), new byte[] {1}) && refused;
         List<Item> probes = new ArrayList<>();
@@ -191,9 +196,9 @@ final class S3Bucket implements Bucket {
         return new Capabilities(conditionalPuts, locks);
     }
 
-    private boolean rejectsOverwrite(String key) {
+    private boolean rejectsOverwrite(String key) throws IOException {
         try {
-            var _ = put(key, new byte[] {2}, true);
+            var _ = put(key, Payload.of(new byte[] {2}), true);
             return false;
         } catch (S3Exception e) {
             return e.statusCode() == PRECONDITION_FAILED
@@ -210,7 +215,7 @@ final class S3Bucket implements Bucket {
                 return newObjectVersion(
                         bytes > PART_BYTES
                                 ? putInParts(key, bytes, source)
-                                : put(key, source.part(0, bytes), conditionalPuts));
+                                : put(key, Payload.of(source, 0, bytes), conditionalPuts));
             } catch (S3Exception e) {
                 if (e.statusCode() != PRECONDITION_FAILED) {
                     throw e;
@@ -237,29 +242,39 @@ final class S3Bucket implements Bucket {
 
     @Override
     public void replace(String key, byte[] bytes) throws IOException {
-        var _ = call("write to", "s3:PutObject", () -> put(key, bytes, false));
+        var _ = call("write to", "s3:PutObject", () -> put(key, Payload.of(bytes), false));
     }
 
-    private String put(String key, byte[] bytes, boolean onlyNew) {
+    private String put(String key, Payload payload, boolean onlyNew) throws IOException {
+        String md5 = payload.md5();
         String id = s3.putObject(
                         r -> r.bucket(bucketName)
                                 .key(fullKey(key))
-                                .contentMD5(md5(bytes))
+                                .contentMD5(md5)
                                 .ifNoneMatch(onlyNew ? "*" : null),
-                        body(bytes))
+                        payload.body())
                 .versionId();
-        meter.bytesWritten.addAndGet(bytes.length);
+        meter.bytesWritten.addAndGet(payload.length());
         return versionOrLatest(id);
     }
 
-    /** Avoids the copy that {@link RequestBody#fromBytes} makes. */
-    private static RequestBody body(byte[] bytes) {
-        return RequestBody.fromContentProvider(
-                () -> new ByteArrayInputStream(bytes), bytes.length, "application/octet-stream");
-    }
+    /** The body of one request. */
+    private record Payload(Supplier<InputStream> streams, int length) {
+        static Payload of(Content source, long offset, long bytes) throws IOException {
+            return new Payload(source.partStreams(offset, bytes), Bucket.partLength(offset, bytes));
+        }
 
-    private static String md5(byte[] bytes) {
-        return Base64.getEncoder().encodeToString(Md5Utils.computeMD5Hash(bytes));
+        static Payload of(byte[] bytes) {
+            return new Payload(() -> new ByteArrayInputStream(bytes), bytes.length);
+        }
+
+        RequestBody body() {
+            return RequestBody.fromContentProvider(streams::get, length, "application/octet-stream");
+        }
+
+        String md5() throws IOException {
+            return Md5Utils.md5AsBase64(streams.get());
+        }
     }
 
     private String putInParts(String key, long bytes, Content source) throws IOException {
@@ -292,7 +307,7 @@ final class S3Bucket implements Bucket {
                 if (future.size() - parts.size() == MAX_CONCURRENT_PARTS) {
                     parts.add(await(future.get(parts.size())));
                 }
-                byte[] part = source.part(at, bytes);
+                Payload part = Payload.of(source, at, bytes);
                 int number = future.size() + 1;
                 future.add(threads.submit(() -> sendPart(key, upload, number, part)));
             }
@@ -303,16 +318,18 @@ final class S3Bucket implements Bucket {
         }
     }
 
-    private CompletedPart sendPart(String key, String upload, int number, byte[] part) {
+    private CompletedPart sendPart(String key, String upload, int number, Payload part) throws IOException {
+        String md5 = part.md5();
         String tag = s3.uploadPart(
                         r -> r.bucket(bucketName)
                                 .key(fullKey(key))
                                 .uploadId(upload)
                                 .partNumber(number)
-                                .contentMD5(md5(part)),
-                        body(part))
+                                .contentMD5(md5)
+                                .overrideConfiguration(slow -> slow.apiCallAttemptTimeout(PART_TIMEOUT)),
+                        part.body())
                 .eTag();
-        meter.bytesWritten.addAndGet(part.length);
+        meter.bytesWritten.addAndGet(part.length());
         return CompletedPart.builder().partNumber(number).eTag(tag).build();
     }
 
@@ -372,7 +389,9 @@ final class S3Bucket implements Bucket {
 
     @Override
     public void list(String prefix, Consumer<Item> consumer) throws IOException {
-        boolean versions = fetchFeatures().versions();
+        Kind known = features;
+        // Object lock cannot be switched off, and nor can its versioning.
+        boolean versions = (known != null && known.locks()) || fetchFeatures().versions();
         String permission = versions ? "s3:ListBucketVersions" : "s3:ListBucket";
         Marker at = Marker.NONE;
         while (true) {

@@ -2,7 +2,6 @@ package io.holdfast.replication.pool;
 
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ChunkStore;
-import io.holdfast.chunk.Frame;
 import io.holdfast.chunk.FrameRepairer;
 import io.holdfast.chunk.LogPosition;
 import io.holdfast.storage.client.PoolResponses;
@@ -83,10 +82,10 @@ public final class FallbackStoreChain implements FrameRepairer.RemoteStore {
         }
         long[] lastResponseNanos = {began};
         try {
-            store.read(List.copyOf(remaining), frame -> {
+            store.read(List.copyOf(remaining), (FrameRepairer.SinkById) (id, frame) -> {
                 try {
-                    if (remaining.remove(Frame.id(frame))) {
-                        sink.accept(frame);
+                    if (remaining.remove(id)) {
+                        sink.accept(id, frame);
                     }
                 } catch (IOException e) {
                     throw new NotTaken(e);

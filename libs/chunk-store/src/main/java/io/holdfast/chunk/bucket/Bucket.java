@@ -1,13 +1,16 @@
 package io.holdfast.chunk.bucket;
 
 import io.holdfast.standard.BucketLocation;
+import java.io.ByteArrayInputStream;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.InputStream;
 import java.nio.file.NoSuchFileException;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.ServiceLoader;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * The objects below one prefix of a bucket. Keys are relative to that prefix. Thread-safe.
@@ -89,6 +92,11 @@ public interface Bucket extends Closeable {
     /** Request and payload byte counters. Each retry counts as a request. */
     record Traffic(long requests, long failures, long bytesWritten, long bytesRead) {}
 
+    /** The length of the payload that starts at {@code offset} of an object. */
+    static int partLength(long offset, long sizeBytes) {
+        return (int) Math.min(PART_BYTES, sizeBytes - offset);
+    }
+
     /** The content of an upload. Read by one thread, in ascending offsets. */
     interface Content {
         /** Fills {@code target} with the bytes from {@code offset} on. */
@@ -96,9 +104,15 @@ public interface Bucket extends Closeable {
 
         /** Returns the payload of the request that starts at {@code offset}. */
         default byte[] part(long offset, long sizeBytes) throws IOException {
-            byte[] part = new byte[(int) Math.min(PART_BYTES, sizeBytes - offset)];
+            byte[] part = new byte[partLength(offset, sizeBytes)];
             read(offset, part);
             return part;
+        }
+
+        /** As {@link #part}, for a client that reads it several times and on any thread, until the upload ends. */
+        default Supplier<InputStream> partStreams(long offset, long sizeBytes) throws IOException {
+            byte[] part = part(offset, sizeBytes);
+            return () -> new ByteArrayInputStream(part);
         }
 
         /** Whether a stored object of the same size has this content. */

@@ -74,7 +74,7 @@ final class VaultBucket extends VaultMedium {
     }
 
     private void lock(List<Bucket.Item> items, Instant until) throws IOException {
-        Concurrently.forEach(items, item -> bucket.lock(item.key(), item.version(), until));
+        ParallelRequests.forEach(items, item -> bucket.lock(item.key(), item.version(), until));
     }
 
     @Override
@@ -305,14 +305,14 @@ final class VaultBucket extends VaultMedium {
     void tidy(Instant before) throws IOException {
         for (ClusterFile file : ClusterFile.values()) {
             List<Bucket.Item> copies = copies(file);
-            Concurrently.forEach(
+            ParallelRequests.forEach(
                     copies.stream()
                             .filter(copy -> copy.written().isBefore(before)
                                     && !copy.key().equals(copies.getLast().key()))
                             .toList(),
                     copy -> bucket.delete(copy.key(), copy.version()));
         }
-        Concurrently.forEach(
+        ParallelRequests.forEach(
                 objects.keySet().stream().filter(pack -> data(pack).isEmpty()).toList(), this::delete);
     }
 

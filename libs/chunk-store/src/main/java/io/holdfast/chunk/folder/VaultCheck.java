@@ -114,12 +114,12 @@ public final class VaultCheck {
                         && !writer.lostPacks.contains(at.pack()))
                 .toList();
         Set<Integer> damaged = ConcurrentHashMap.newKeySet();
-        Concurrently.forEach(samples, at -> {
+        ParallelRequests.forEach(samples, at -> {
             if (VaultIndex.read(medium, at).isEmpty()) {
                 damaged.add(at.pack());
             }
         });
-        Concurrently.forEach(
+        ParallelRequests.forEach(
                 samples.stream().map(ChunkIndex.Located::pack).distinct().toList(), pack -> {
                     if (!Arrays.equals(medium.readIndex(pack), index.mirror.files.index(pack))) {
                         medium.writeIndex(pack, index.mirror.files.index(pack));
@@ -158,7 +158,7 @@ public final class VaultCheck {
     /** Spares the last pack, so that no number is used twice. Returns the bytes. */
     private long delete(List<Integer> packs) throws IOException {
         Set<Integer> deleted = ConcurrentHashMap.newKeySet();
-        Concurrently.forEach(
+        ParallelRequests.forEach(
                 packs.stream()
                         .filter(pack -> pack < index.packs.lastKey() || writer.lostPacks.contains(pack))
                         .toList(),
@@ -238,7 +238,7 @@ public final class VaultCheck {
                         ? note.value() < writer.options.epoch().encoded()
                         : !index.packs.containsKey(note.pack()))
                 .toList();
-        Concurrently.forEach(spent, medium::remove);
+        ParallelRequests.forEach(spent, medium::remove);
         for (VaultNote note : spent) {
             Files.deleteIfExists(note.fileIn(index.mirror.folder));
         }

@@ -121,7 +121,7 @@ final class VaultIndex implements Closeable {
                 .iterator();
         while (batches.hasNext()) {
             Queue<byte[]> found = new ConcurrentLinkedQueue<>();
-            Concurrently.forEach(batches.next(), at -> read(medium, at).ifPresent(found::add));
+            ParallelRequests.forEach(batches.next(), at -> read(medium, at).ifPresent(found::add));
             for (byte[] frame : found) {
                 sink.accept(frame);
             }

@@ -82,7 +82,7 @@ final class VaultMirror {
             }
         }
         Set<Integer> here = files.packs();
-        Concurrently.forEach(
+        ParallelRequests.forEach(
                 packs.entrySet().stream()
                         .filter(pack ->
                                 !here.contains(pack.getKey()) && pack.getValue().bytes() <= MAX_PACK_BYTES)

@@ -8,7 +8,6 @@ import java.io.Closeable;
 import java.io.FileOutputStream;
 import java.io.IOException;
 import java.io.OutputStream;
-import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
@@ -24,15 +23,15 @@ import org.jspecify.annotations.Nullable;
  * the index must be loaded again. For one thread.
  */
 final class VaultUploader implements Closeable {
-    /** Each holds up to four parts in memory. */
-    private static final int MAX_UPLOADS = 2;
+    /** Each spends half of its round trips on requests without payload. */
+    private static final int MAX_UPLOADS = 4;
 
     private static final int MAX_PACK_NUMBER = 1_999_999_999;
 
     private final VaultMedium medium;
     private final VaultIndex index;
     private final VaultWriter.Options options;
-    private final ExecutorService threads = Concurrently.newThreads(MAX_UPLOADS);
+    private final ExecutorService threads = ParallelRequests.newThreads(MAX_UPLOADS);
     private final Deque<Upload> uploads = new ArrayDeque<>();
     private final byte[] recordHeader = new byte[PackFormat.RECORD_HEADER_BYTES];
     private int lastNumber;
@@ -106,18 +105,14 @@ final class VaultUploader implements Closeable {
         uploads.add(new Upload(
                 IndexRunFile.Listing.of(pack.number, pack.entries, pack.bytes, pack.bytes, PackIndexFile.digest(bytes)),
                 written,
-                Concurrently.submit(threads, pack, full -> upload(full, written, bytes))));
+                ParallelRequests.submit(threads, pack, full -> upload(full, written, bytes))));
         awaitAllBut(MAX_UPLOADS);
     }
 
     private void upload(OpenPack pack, VaultMedium.Pack written, byte[] packIndex) throws IOException {
         Path spool = index.mirror.spoolFile(pack.number);
-        try (RandomAccessFile file = new RandomAccessFile(spool.toFile(), "r")) {
-            medium.writePack(pack.number, pack.bytes, (offset, target) -> {
-                options.throttle().beforeSending(target.length);
-                file.seek(offset);
-                file.readFully(target);
-            });
+        try (SpooledPack content = new SpooledPack(spool, options.throttle())) {
+            medium.writePack(pack.number, pack.bytes, content);
         }
         medium.writeIndex(pack.number, packIndex);
         Files.move(spool, index.mirror.packFile(pack.number));
@@ -133,7 +128,7 @@ final class VaultUploader implements Closeable {
     private void awaitAllBut(int count) throws IOException {
         while (uploads.size() > count) {
             Upload upload = uploads.remove();
-            Concurrently.await(upload.done());
+            ParallelRequests.await(upload.done());
             index.packs.put(upload.listing().pack(), upload.pack());
             index.frames.onPackSealed(upload.listing());
             index.frames.requestMaintenance();

@@ -44,15 +44,11 @@ final class VaultWalk {
 
     private final FrameSet used = new FrameSet();
 
-    /** Of each pack, the bytes that the walked backups use. */
+    /** Of each pack, the bytes that the walked backups use. Only a walk that just looks counts them. */
     final Map<Integer, Long> usedBytes = new HashMap<>();
 
     /** The latest date for which each pack is needed. The caller removes what it has locked. */
     final Map<Integer, Instant> neededUntil = new HashMap<>();
-
-    private interface Sink {
-        void accept(ChunkId id, byte[] frame) throws IOException;
-    }
 
     /** @param uploader gets the frames that are in no reliable pack; without it, the walk only looks */
     VaultWalk(
@@ -89,18 +85,17 @@ final class VaultWalk {
     }
 
     /** Returns whether all were found. An unreachable source has none, but an unreachable vault is an error. */
-    private boolean fetch(Collection<ChunkId> ids, Sink sink) throws IOException {
+    private boolean fetch(Collection<ChunkId> ids, FrameRepairer.SinkById sink) throws IOException {
         Set<ChunkId> left = new LinkedHashSet<>(ids);
-        FrameRepairer.Sink taker = frame -> {
-            ChunkId id = Frame.id(frame);
+        FrameRepairer.SinkById taker = (id, frame) -> {
             if (left.remove(id)) {
                 sink.accept(id, frame);
             }
         };
         try {
-            source.read(List.copyOf(left), frame -> {
+            source.read(List.copyOf(left), (FrameRepairer.SinkById) (id, frame) -> {
                 try {
-                    taker.accept(frame);
+                    taker.accept(id, frame);
                 } catch (IOException e) {
                     throw new UncheckedIOException(e);
                 }
@@ -150,7 +145,7 @@ final class VaultWalk {
         private void use(int number) {
             ChunkIndex.Located at = index.frames.get(number);
             neededUntil.merge(at.pack(), until, BinaryOperator.maxBy(Comparator.naturalOrder()));
-            if (used.add(number)) {
+            if (uploader.isEmpty() && used.add(number)) {
                 usedBytes.merge(at.pack(), (long) PackFormat.RECORD_HEADER_BYTES + at.frameBytes(), Long::sum);
             }
             if (at.kind() == FrameKind.NODE

@@ -5,6 +5,7 @@ import io.holdfast.chunk.FrameKind;
 import io.holdfast.chunk.FrameRepairer;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.StoreException;
+import io.holdfast.chunk.bucket.Bucket;
 import io.holdfast.common.Intervals;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Epoch;
@@ -54,7 +55,8 @@ public final class VaultWriter implements Closeable {
             Function<CatalogRecord, String> seriesOf,
             Throttle throttle,
             InstantSource clock) {
-        public static final int PACK_BYTES = BucketSettingsFile.PACK_BYTES;
+        /** The parts of one such pack are uploaded all at once. */
+        public static final int PACK_BYTES = 4 * Bucket.PART_BYTES;
     }
 
     /** Work that may fail. */
@@ -251,7 +253,7 @@ public final class VaultWriter implements Closeable {
 
     void lock(Map<Integer, Instant> dates) throws IOException {
         Instant now = options.clock().instant();
-        Concurrently.forEach(
+        ParallelRequests.forEach(
                 dates.entrySet().stream()
                         .filter(date -> hasLocks && date.getValue().isAfter(now))
                         .toList(),
@@ -259,7 +261,7 @@ public final class VaultWriter implements Closeable {
     }
 
     void add(List<VaultNote> notes) throws IOException {
-        Concurrently.forEach(notes, medium::add);
+        ParallelRequests.forEach(notes, medium::add);
         for (VaultNote note : notes) {
             index.add(note);
             listedNotes.add(note);

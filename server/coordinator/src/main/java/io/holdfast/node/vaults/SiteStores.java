@@ -55,7 +55,7 @@ public final class SiteStores {
             } catch (StoreException.Missing | StoreException.Corrupt _) {
                 continue;
             }
-            sink.accept(frame);
+            sink.accept(ids.get(i), frame);
         }
     }
 }

@@ -11,10 +11,10 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
 /** Runs requests side by side. On platform threads, because a hanging mount would block the carriers of virtual ones, and with them the node. */
-final class Concurrently {
+final class ParallelRequests {
     private static final int MAX_THREADS = 16;
 
-    private Concurrently() {}
+    private ParallelRequests() {}
 
     interface Action<T> {
         void run(T item) throws IOException;
