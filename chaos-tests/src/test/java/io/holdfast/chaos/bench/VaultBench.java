@@ -13,10 +13,9 @@ import io.holdfast.drill.process.ClusterProcesses;
 import io.holdfast.drill.process.ProgramCommandLines;
 import io.holdfast.drill.tree.TreeMutator;
 import io.holdfast.node.api.PreflightView;
+import io.holdfast.node.api.VaultView;
 import io.holdfast.objectstore.S3Server;
 import io.holdfast.standard.BucketLocation;
-import io.holdfast.standard.Json;
-import io.holdfast.standard.JsonView;
 import io.holdfast.standard.Site;
 import java.io.IOException;
 import java.net.URI;
@@ -71,8 +70,9 @@ public final class VaultBench implements Callable<Integer> {
                 S3Server minio =
                         S3Server.minio(Files.createDirectory(cluster.folder().resolve("minio")));
                 LoopbackDelay _ = new LoopbackDelay(URI.create(minio.endpoint()).getPort(), ONE_WAY);
+                ResourceWriter rest = new ResourceWriter(cluster.context());
                 ClusterProcesses agents = new ClusterProcesses(cluster.folder().resolve("agent-logs"), () -> {})) {
-            Run run = new Run(new PlanOperator(cluster, figures), minio);
+            Run run = new Run(new PlanOperator(cluster, figures), minio, rest);
             var _ = run.operator.explained(() -> run.measure(agents));
         } catch (BenchFailed | CommandFailed | FaultUnavailable | IOException e) {
             System.err.println("FAILED: " + e.getMessage());
@@ -92,10 +92,12 @@ public final class VaultBench implements Callable<Integer> {
     private final class Run {
         private final PlanOperator operator;
         private final S3Server minio;
+        private final ResourceWriter rest;
         private final Path tree;
         private final ProgramCommandLines programs;
 
-        Run(PlanOperator operator, S3Server minio) {
+        Run(PlanOperator operator, S3Server minio, ResourceWriter rest) {
+            this.rest = rest;
             this.operator = operator;
             this.minio = minio;
             this.tree = operator.cluster.folder().resolve("tree");
@@ -136,15 +138,17 @@ public final class VaultBench implements Callable<Integer> {
                     minio.keyFile().toString());
         }
 
-        private JsonView view(String vault) throws BenchFailed {
-            return Json.parse(operator.holdfast("vault", "show", vault, "--json"))
-                    .view();
+        /** Over one connection: a command for each poll would take a third of the processors for its handshakes. */
+        private VaultView view(String node, String vault) {
+            return rest.api(node).vaults().stream()
+                    .filter(view -> view.name().equals(vault))
+                    .findFirst()
+                    .orElseThrow();
         }
 
-        private double awaitBackups(String vault, int count) throws Exception {
+        private double awaitBackups(String node, String vault, int count) throws Exception {
             return operator.timeOf(
-                    "the copy",
-                    () -> view(vault).get("disks").list().stream().anyMatch(disk -> disk.intValue("backups") == count));
+                    "the copy", () -> view(node, vault).disks().stream().anyMatch(disk -> disk.backups() == count));
         }
 
         private void compare(String name, double holdfast, double restic) {
@@ -169,7 +173,8 @@ public final class VaultBench implements Callable<Integer> {
             double restic = timeRestic();
             operator.startClock();
             addVault("offsite");
-            compare("the first copy", awaitBackups("offsite", 1), restic);
+            operator.figure("'vault add', which tests and marks the bucket: %.2f s", operator.seconds());
+            compare("the first copy", awaitBackups("l1", "offsite", 1), restic);
             operator.holdfast("vault", "wait", "offsite");
             operator.figure(
                     "the leader's live heap: %.0f MB before, %.0f MB after; %.0f MB resident at its peak",
@@ -183,8 +188,8 @@ public final class VaultBench implements Callable<Integer> {
                 operator.startClock();
                 UUID job = operator.commands.startBackup(CLIENT).id();
                 double ended = operator.timeOf(
-                        "the backup", () -> operator.commands.job(job).state().succeeded());
-                ours.add(awaitBackups("offsite", night + 1) - ended);
+                        "the backup", () -> rest.api("l1").job(job).state().succeeded());
+                ours.add(awaitBackups("l1", "offsite", night + 1) - ended);
             }
             compare("a nightly copy", Percentile.of(ours, 50), Percentile.of(theirs, 50));
             failOverWhileCopying();
@@ -195,15 +200,14 @@ public final class VaultBench implements Callable<Integer> {
             operator.await("protection", () -> operator.commands.status().unprotectedPieces() == 0);
             addVault("second");
             var _ = operator.timeOf(
-                    "half of the copy",
-                    () -> view("second").get("sentBytes").number().longValue() > megabytes * 500_000L);
-            long atLocal = view("second").get("sentBytes").number().longValue();
+                    "half of the copy", () -> view("l1", "second").sentBytes() > megabytes * 500_000L);
+            long atLocal = view("l1", "second").sentBytes();
             operator.cluster.kill(operator.cluster.nodes(Site.LOCAL));
             var _ = operator.timeOf(
                     "the pre-flight", () -> operator.commands.preflight().verdict() == PreflightView.Verdict.ALLOWED);
             operator.commands.failover();
-            var _ = awaitBackups("second", NIGHTS + 1);
-            long atDr = view("second").get("sentBytes").number().longValue();
+            var _ = awaitBackups("d1", "second", NIGHTS + 1);
+            long atDr = view("d1", "second").sentBytes();
             Path fetched = operator.cluster.folder().resolve("fetched");
             var _ = BucketRecovery.fetchInto(
                     fetched,
