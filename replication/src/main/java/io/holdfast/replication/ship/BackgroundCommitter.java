@@ -8,13 +8,14 @@ import io.holdfast.transport.wire.RemoteException;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.ArrayDeque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.SequencedMap;
 import java.util.Set;
 import java.util.UUID;
@@ -25,6 +26,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -109,32 +111,31 @@ final class BackgroundCommitter {
             throws IOException {
         commitsByClient.values().removeIf(this::collectResult);
         Set<ChunkId> committed = new HashSet<>();
-        List<PieceHeader> left = new ArrayList<>(pieces);
-        while (!left.isEmpty()) {
-            Set<UUID> clients = new HashSet<>();
-            Map<PieceHeader, Optional<CompletableFuture<List<ChunkId>>>> wave = new LinkedHashMap<>();
-            for (PieceHeader piece : left) {
-                if (wave.size() < maxTogether && clients.add(piece.record().client())) {
-                    wave.put(
-                            piece,
-                            Optional.of(piece).filter(this::mayBegin).map(calls).map(BackgroundCommitter::begin));
-                }
+        Map<UUID, Queue<PieceHeader>> left = pieces.stream()
+                .collect(Collectors.groupingBy(
+                        piece -> piece.record().client(),
+                        LinkedHashMap::new,
+                        Collectors.toCollection(ArrayDeque::new)));
+        while (true) {
+            left.values().removeIf(queue -> queue.isEmpty() || !mayBegin(queue.element()));
+            if (left.isEmpty()) {
+                return committed;
             }
+            Map<PieceHeader, CompletableFuture<List<ChunkId>>> wave = new LinkedHashMap<>();
+            left.values().stream()
+                    .limit(maxTogether)
+                    .map(Queue::remove)
+                    .forEach(piece -> wave.put(piece, begin(calls.apply(piece))));
             for (var commit : wave.entrySet()) {
                 PieceHeader piece = commit.getKey();
-                left.remove(piece);
-                if (commit.getValue().isPresent()
-                        && await(piece, session, commit.getValue().get(), nanoClock.getAsLong())
-                                .filter(List::isEmpty)
-                                .isPresent()) {
+                if (await(piece, session, commit.getValue(), nanoClock.getAsLong())
+                        .equals(Optional.of(List.of()))) {
                     committed.add(piece.id());
                 } else {
-                    left.removeIf(later ->
-                            later.record().client().equals(piece.record().client()));
+                    left.remove(piece.record().client());
                 }
             }
         }
-        return committed;
     }
 
     private boolean mayBegin(PieceHeader piece) {

@@ -1,8 +1,5 @@
 package io.holdfast.node.jobs;
 
-import com.google.common.cache.CacheBuilder;
-import com.google.common.cache.CacheLoader;
-import com.google.common.cache.LoadingCache;
 import io.holdfast.agent.proto.v1.BackupOrder;
 import io.holdfast.node.api.ApiException;
 import io.holdfast.node.api.BackupFacts;
@@ -11,6 +8,7 @@ import io.holdfast.node.state.FoundGuests;
 import io.holdfast.node.state.MachinesInService;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
+import io.holdfast.replication.state.DerivedValueCache;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
@@ -44,9 +42,8 @@ public final class ContinuousPlanner {
     private static final String LIMIT_TEXT =
             "a cluster protects at most %d sources continuously".formatted(MAX_SOURCES);
 
-    /** Each round asks for each guest, and the answer takes all clients. Weak keys compare by identity. */
-    private static final LoadingCache<ClusterState, Set<Guest>> EXCESS_GUESTS =
-            CacheBuilder.newBuilder().weakKeys().build(CacheLoader.from(ContinuousPlanner::excessGuests));
+    /** Each round asks for each guest, and the answer takes all clients. */
+    private static final DerivedValueCache.Key<Set<Guest>> EXCESS_GUESTS_KEY = new DerivedValueCache.Key<>();
 
     private record Guest(UUID client, String source) {
         boolean wasFollowed(ClusterState state) {
@@ -82,7 +79,9 @@ public final class ContinuousPlanner {
                     .formatted(ClientResource.MAX_CONTINUOUS_SOURCES));
         }
         return Optional.of(LIMIT_TEXT + ". Turn that off for another client")
-                .filter(_ -> EXCESS_GUESTS.getUnchecked(state).contains(new Guest(client.id(), source)));
+                .filter(_ -> state.derived()
+                        .get(EXCESS_GUESTS_KEY, () -> excessGuests(state))
+                        .contains(new Guest(client.id(), source)));
     }
 
     /** Guests that are followed already keep their place. */
