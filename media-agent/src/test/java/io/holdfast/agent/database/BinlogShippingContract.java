@@ -5,6 +5,7 @@ import static io.holdfast.agent.database.ClientMachine.failed;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.common.collect.Iterators;
+import com.google.common.collect.MoreCollectors;
 import com.google.protobuf.ByteString;
 import io.holdfast.agent.database.ClientMachine.Backup;
 import io.holdfast.agent.proto.v1.JobEvent;
@@ -19,6 +20,8 @@ import io.holdfast.standard.Uuid7;
 import io.holdfast.transport.auth.JobTickets;
 import io.holdfast.transport.wire.WireCodec;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -220,21 +223,242 @@ abstract class BinlogShippingContract extends DatabaseServers {
                 """.formatted(
                         db,
                         method().equals("mysql")
-                                ? "SHOW_ROUTINE, RELOAD, REPLICATION CLIENT"
-                                : "BINLOG MONITOR, SLAVE MONITOR"));
+                                ? "SHOW_ROUTINE, RELOAD, REPLICATION CLIENT, REPLICATION SLAVE"
+                                : "BINLOG MONITOR, SLAVE MONITOR, REPLICATION SLAVE"));
         client.sh("cd agent/databases; (cat %1$s.conf; echo user = backup) > %1$s@backup.conf".formatted(method()));
         String source = db + "?server:backup";
         Backup dump = dump(source);
         insert(db, "early");
         Backup job = follow(source, List.of(() -> insert(db, "late")), dump).complete();
+
+        assertThat(rows(follow(source, atCheckpoint(job, 0)).complete(), "")).isEqualTo("dumped,early,late");
+    }
+
+    /** Makes one of a job's checkpoints its result. */
+    private static Backup atCheckpoint(Backup job, int index) {
         ByteString checkpoint = job.run().progress.stream()
                 .map(Progress::getCheckpoint)
                 .filter(id -> !id.isEmpty())
-                .findFirst()
-                .orElseThrow();
+                .distinct()
+                .toList()
+                .get(index);
         job.run().outcome = job.outcome().toBuilder().setPieceHeader(checkpoint).build();
+        return job;
+    }
 
-        assertThat(rows(follow(source, job).complete(), "")).isEqualTo("dumped,early,late");
+    @Test
+    void aServerAtAnAddressIsFollowedOverVerifiedTls() throws Exception {
+        String db = database();
+        int tcpPort;
+        try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+            tcpPort = free.getLocalPort();
+        }
+        sql("", "CREATE USER far IDENTIFIED BY 'sesame' REQUIRE SSL; GRANT ALL ON *.* TO far");
+        client.sh("""
+                openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=127.0.0.1 -addext subjectAltName=IP:127.0.0.1 -keyout tls.key -out tls.crt 2>/dev/null
+                chmod 644 tls.key; umask 077
+                printf 'host = 127.0.0.1\\nport = %d\\nuser = far\\npassword = sesame\\nca = %%s/tls.crt\\nrun-as = nobody\\nprograms = %s\\n' $PWD > agent/databases/%s@far.conf
+                """.formatted(tcpPort, programs(), method()));
+        String source = db + "?server:far";
+        Backup second;
+        stopServer("TERM");
+        try {
+            startAgain(
+                    "--skip-networking=0 --bind-address=127.0.0.1 --port=%d --ssl-cert=$PWD/tls.crt --ssl-key=$PWD/tls.key"
+                            .formatted(tcpPort));
+            Backup dump = dump(source);
+            insert(db, "early");
+            Backup first = follow(
+                            source,
+                            List.of(() -> {
+                                assertThat(descendants().map(BinlogShippingContract::commandLine))
+                                        .anyMatch(line -> line.contains("--stop-never"))
+                                        .noneMatch(line -> line.contains("sesame"));
+                                sql(db, "FLUSH LOGS; INSERT INTO t (v) VALUES ('late')");
+                            }),
+                            dump)
+                    .complete();
+            insert(db, "next");
+            second = follow(source, dump, first).complete();
+        } finally {
+            stopServer("TERM");
+            startAgain("");
+        }
+
+        assertThat(rows(second, "")).isEqualTo("dumped,early,late,next");
+    }
+
+    @Test
+    void aServerWhoseFolderTheAgentCannotSeeIsFollowed() throws Exception {
+        String db = database();
+        Backup job;
+        // As with a container, an empty folder is where the server says that its logs are.
+        client.sh("mv maria inside; mkdir maria");
+        try {
+            job = follow(db, List.of(() -> insert(db, "unseen")), dump(db)).complete();
+        } finally {
+            client.sh("rmdir maria; mv inside maria");
+        }
+
+        assertThat(rows(job, "")).isEqualTo("dumped,unseen");
+    }
+
+    @Test
+    void aJobThatLosesItsSessionKeepsWhatWasStreamed() throws Exception {
+        String db = database();
+        String kills = "SELECT CONCAT('KILL ', id, ';') FROM information_schema.processlist WHERE command = 'Sleep'";
+        Backup job = follow(
+                db,
+                List.of(() -> {
+                    insert(db, "streamed");
+                    sql("", sql("", kills));
+                }),
+                dump(db));
+
+        assertEndsEarly(job, "ends early");
+        assertThat(rows(job, "")).isEqualTo("dumped,streamed");
+    }
+
+    @Test
+    void jobsDoNotPileUpConnectionsOnAnIdleServer() throws Exception {
+        String db = database();
+        String streams = "SELECT COUNT(*) FROM information_schema.processlist WHERE command = 'Binlog Dump'";
+        Backup job = follow(db, dump(db)).complete();
+        follow(db, follow(db, job).complete()).complete();
+
+        assertThat(Integer.parseInt(sql("", streams))).isLessThanOrEqualTo(1);
+    }
+
+    private static Stream<ProcessHandle> descendants() {
+        return ProcessHandle.current().descendants();
+    }
+
+    private static String commandLine(ProcessHandle process) {
+        return process.info().commandLine().orElse("");
+    }
+
+    /** The program with which the running job streams the log. */
+    private static ProcessHandle streamer() {
+        return descendants()
+                .filter(process -> process.info().command().orElse("").endsWith("binlog"))
+                .collect(MoreCollectors.onlyElement());
+    }
+
+    @Test
+    void aStreamThatStallsOrBreaksDelaysTheMomentsAndLosesNothing() throws Exception {
+        String db = database();
+        Backup job = follow(
+                        db,
+                        List.of(
+                                () -> {
+                                    client.sh("kill -STOP " + streamer().pid());
+                                    insert(db, "stalled");
+                                },
+                                () -> {
+                                    streamer().destroyForcibly();
+                                    insert(db, "broken");
+                                }),
+                        dump(db))
+                .complete();
+
+        assertThat(rows(job, "")).isEqualTo("dumped,stalled,broken");
+        // No checkpoint was made without the row.
+        assertThat(rows(atCheckpoint(job, 1), "")).isEqualTo("dumped,stalled");
+    }
+
+    @Test
+    void streamingLeavesNoRowsInFilesAndNoProgramRunning() throws Exception {
+        String db = database();
+        client.sh("mkdir %2$s; cd agent/databases; (cat %1$s.conf; echo scratch = %3$s/%2$s) > %1$s@%2$s.conf"
+                .formatted(method(), db, client.dir));
+        String source = db + "?server:" + db;
+        follow(
+                        source,
+                        List.of(() -> {
+                            sql(db, "INSERT INTO t (v) VALUES ('a'); FLUSH LOGS; INSERT INTO t (v) VALUES ('b')");
+                            assertThat(client.sh("find %s -type f -size +0".formatted(db)))
+                                    .isEmpty();
+                        }),
+                        dump(source))
+                .complete();
+
+        assertThat(client.sh("ls -A " + db)).isEmpty();
+        assertThat(descendants().map(BinlogShippingContract::commandLine)).noneMatch(line -> line.contains("--raw"));
+    }
+
+    @Test
+    void twoDatabasesOfOneServerAreStreamedSideBySide() throws Exception {
+        String db = database();
+        String other = database();
+        Backup dump = dump(db);
+        Backup otherDump = dump(other);
+        List<Backup> inner = new ArrayList<>();
+        Backup outer = follow(
+                        db,
+                        List.of(() -> {
+                            ProcessHandle first = streamer();
+                            inner.add(follow(other, List.of(() -> insert(other, "inner")), otherDump));
+                            assertThat(first.isAlive()).isTrue();
+                            insert(db, "outer");
+                        }),
+                        dump)
+                .complete();
+
+        assertThat(rows(outer, "")).isEqualTo("dumped,outer");
+        assertThat(rows(inner.getFirst().complete(), "")).isEqualTo("dumped,inner");
+    }
+
+    @Test
+    void aTransactionLargerThanTheSpoolIsStoredAndNotFetchedByTheNextJob() throws Exception {
+        String db = database();
+        Backup dump = dump(db);
+        prepare(db, "xa");
+        sql(
+                db,
+                "BEGIN; %s COMMIT; INSERT INTO t (v) VALUES (REPEAT('small', 2000)); XA COMMIT 'xa'"
+                        .formatted("INSERT INTO t (v) VALUES (REPEAT(UUID(), 300000));".repeat(7)));
+        Backup first = follow(db, dump).complete();
+        insert(db, "last");
+        long sentBefore = sentBytes();
+        Backup second = follow(db, dump, first).complete();
+
+        assertThat(sentBytes() - sentBefore).isLessThan(1 << 20);
+        assertThat(rows(second, "")).startsWith("dumped,xa,").endsWith("smallsmallsm,last");
+        String all = "SELECT id, CRC32(v) FROM t";
+        assertThat(sql(lastCopy(), all)).isEqualTo(sql(db, all));
+        sql("", "FLUSH LOGS");
+    }
+
+    private long sentBytes() throws IOException {
+        return Long.parseLong(sql("", "SHOW GLOBAL STATUS LIKE 'Bytes_sent'").split("\t", -1)[1]);
+    }
+
+    @Test
+    void aLogThatIsResetAndGrowsToItsFormerSizeIsNoticed() throws Exception {
+        String db = database();
+        sql("", reset());
+        String before = sql("", "SHOW BINARY LOGS");
+        Backup job = follow(
+                db,
+                List.of(() -> {
+                    sql(db, "INSERT INTO t (v) VALUES ('lost'); " + reset());
+                    assertThat(sql("", "SHOW BINARY LOGS")).isEqualTo(before);
+                }),
+                dump(db));
+
+        assertEndsEarly(job, "purged or reset");
+    }
+
+    @Test
+    void aUserWhoMayNotStreamIsToldWhatToGrant() throws Exception {
+        String db = database();
+        sql(
+                "",
+                "CREATE USER near@localhost; GRANT ALL ON *.* TO near@localhost; REVOKE REPLICATION SLAVE ON *.* FROM near@localhost");
+        client.sh("cd agent/databases; (cat %1$s.conf; echo user = near) > %1$s@near.conf".formatted(method()));
+        String source = db + "?server:near";
+
+        assertAsksForNoDump(follow(source, dump(source)), "GRANT REPLICATION SLAVE ON *.*");
     }
 
     @Test

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.agent.database.ClientMachine.Backup;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -50,6 +51,36 @@ class MariaDbShippingIT extends BinlogShippingContract {
                         .formatted(log));
 
         assertAsksForDump(follow(db, dump, job), "does not continue what is stored");
+    }
+
+    @Test
+    void aPositionThatWasReadFromTheFilesIsContinuedByTheStream() throws Exception {
+        String db = database();
+        // The first event of a server's first file has a time of creation, and is part of this position's digest.
+        stopServer("TERM");
+        startAgain("");
+        Backup dump = client.backup(source(db)).complete();
+        insert(db, "streamed");
+
+        assertThat(rows(follow(db, dump).complete(), "")).isEqualTo("dumped,streamed");
+    }
+
+    @Test
+    void aLogThatTheServerCannotReadEndsBeforeTheDamage() throws Exception {
+        String db = database();
+        Backup dump = dump(db);
+        insert(db, "kept");
+        Instant moment = moment();
+        insert(db, "also");
+        String[] status = sql("", "SHOW MASTER STATUS").split("\t", -1);
+        sql(db, "INSERT INTO t (v) VALUES ('damaged'); FLUSH LOGS");
+        client.sh("printf '\\377\\377\\377' | dd of=maria/%s bs=1 conv=notrunc status=none seek=$((%s + 9))"
+                .formatted(status[0], status[1]));
+        Backup job = follow(db, dump);
+
+        assertEndsEarly(job, "damaged");
+        assertThat(job.outcome().getTotals().getNeedsBaseBackup()).isTrue();
+        assertThat(rows(job, "?until:" + moment)).isEqualTo("dumped,kept");
     }
 
     @Test

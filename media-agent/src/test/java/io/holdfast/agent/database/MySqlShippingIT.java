@@ -76,10 +76,22 @@ class MySqlShippingIT extends BinlogShippingContract {
         sql(db, """
                 SET gtid_next = 'AUTOMATIC:tag'; INSERT INTO t (v) VALUES ('tagged'); SET gtid_next = 'AUTOMATIC';
                 SET GLOBAL gtid_mode = ON_PERMISSIVE; SET GLOBAL gtid_mode = OFF_PERMISSIVE; INSERT INTO t (v) VALUES ('anonymous');
-                SET GLOBAL gtid_mode = ON_PERMISSIVE; SET GLOBAL gtid_mode = ON\
+                SET GLOBAL gtid_mode = ON_PERMISSIVE\
                 """);
+        Backup job;
+        try {
+            job = follow(db, dump);
+        } finally {
+            sql("", "SET GLOBAL gtid_mode = ON");
+        }
 
-        assertThat(rows(follow(db, dump).complete(), "")).isEqualTo("dumped,tagged,anonymous");
+        assertThat(rows(job.complete(), "")).isEqualTo("dumped,tagged,anonymous");
+        assertThat(rows(follow(db, dump, job).complete(), "")).isEqualTo("dumped,tagged,anonymous");
+        // In this mode the server sends no anonymous transaction, so a job that still lacks one needs a dump.
+        Backup late = follow(db, dump);
+        assertThat(late.outcome().getMessage() + late.run().log).contains("refuses to send");
+        assertThat(late.outcome().getTotals().getNeedsBaseBackup()).isTrue();
+        follow(db, dump(db)).complete();
     }
 
     @Test

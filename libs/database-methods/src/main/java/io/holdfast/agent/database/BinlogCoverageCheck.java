@@ -94,7 +94,7 @@ final class BinlogCoverageCheck {
         Optional<String> status = server.sqlIfPermitted(hasNewNames ? "SHOW BINARY LOG STATUS" : "SHOW MASTER STATUS");
         if (status.isEmpty()) {
             return Optional.of("the backup user needs GRANT %s ON *.*"
-                    .formatted(server.isMySql() ? "RELOAD, REPLICATION CLIENT" : "BINLOG MONITOR"));
+                    .formatted(server.isMySql() ? "RELOAD, REPLICATION CLIENT, REPLICATION SLAVE" : "BINLOG MONITOR"));
         }
         List<String> columns = List.of(status.get().split("\t", -1));
         if (isFiltered(database, columns.get(2), columns.get(3))) {
@@ -118,10 +118,25 @@ final class BinlogCoverageCheck {
                 : Optional.empty();
     }
 
-    /** Returns what else would make a continuous job miss changes unnoticed. */
-    static Optional<String> findProblemToFollow(
-            MariaDbClientRunner server, Map<String, String> settings, String database, JobMonitor monitor)
+    static boolean isSwitchedOff(MariaDbClientRunner server) {
+        return server.server().get("logs").filter("no"::equals).isPresent();
+    }
+
+    /** Like {@link #findProblem}, for continuous protection, which streams the log and must miss no change unnoticed. */
+    static Optional<String> findProblemToFollow(MariaDbClientRunner server, String database, JobMonitor monitor)
             throws IOException {
+        if (isSwitchedOff(server)) {
+            return Optional.of("its binary log is not used. Remove 'logs = no' from "
+                    + server.server().file());
+        }
+        Map<String, String> settings = settings(server, monitor);
+        Optional<String> problem = findProblem(server, settings, database, monitor);
+        if (problem.isPresent()) {
+            return problem;
+        }
+        if (!MariaDbVisibilityCheck.of(server, database, monitor).grants().hasGlobal("REPLICATION SLAVE", database)) {
+            return Optional.of("the backup user needs GRANT REPLICATION SLAVE ON *.*");
+        }
         if (!settings.getOrDefault("lower_case_table_names", "0").equals("0")
                 && !Letters.lower(database).equals(database)) {
             return Optional.of(

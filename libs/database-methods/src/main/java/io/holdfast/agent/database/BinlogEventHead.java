@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.HexFormat;
 import java.util.Optional;
 import java.util.Set;
 import java.util.zip.CRC32;
@@ -200,11 +201,15 @@ final class BinlogEventHead {
         return (head[HEADER_BYTES - 2] & 1) != 0;
     }
 
-    /** Returns a log's first event as it is once the server has closed the file. */
-    byte[] asNotInUse() {
-        byte[] closed = head.clone();
-        closed[HEADER_BYTES - 2] &= ~1;
-        return closed;
+    /** Returns the time, type and server of a log's first event, in hex. They tell it from another file of that name. */
+    String fingerprint() {
+        return HexFormat.of().formatHex(head, 0, 9);
+    }
+
+    /** Compares the end that the event states, in 32 bits. Newer MariaDB servers state none within a transaction. */
+    boolean mayBeginAt(long offset) {
+        int end = ByteBuffer.wrap(head).order(LITTLE_ENDIAN).getInt(13);
+        return end == 0 || end == (int) (offset + size);
     }
 
     boolean endsFile() {

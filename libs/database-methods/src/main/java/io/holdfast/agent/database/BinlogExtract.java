@@ -2,9 +2,10 @@ package io.holdfast.agent.database;
 
 import io.holdfast.agent.database.BinlogScanner.Transaction;
 import io.holdfast.agent.stream.BlockInputStream;
-import java.io.EOFException;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.SequenceInputStream;
 import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.List;
@@ -17,7 +18,7 @@ final class BinlogExtract extends BlockInputStream {
     private static final int BLOCK_BYTES = 1 << 16;
     private static final String ATOMIC_SUFFIX = " START TRANSACTION";
 
-    private final MariaDbBinlogs logs;
+    private final BinlogSpool logs;
     private final BinlogDatabaseMatcher matcher;
     private final Iterator<Transaction> transactions;
     private InputStream current = InputStream.nullInputStream();
@@ -29,7 +30,7 @@ final class BinlogExtract extends BlockInputStream {
      * @param isFirst whether these bytes begin the stored log
      */
     BinlogExtract(
-            MariaDbBinlogs logs,
+            BinlogSpool logs,
             BinlogDatabaseMatcher matcher,
             List<Transaction> transactions,
             String describedFile,
@@ -45,7 +46,7 @@ final class BinlogExtract extends BlockInputStream {
     protected byte[] nextBlock() throws IOException {
         if (needsMagic) {
             needsMagic = false;
-            return HexFormat.of().parseHex(MariaDbBinlogs.MAGIC);
+            return magic();
         }
         byte[] block = current.readNBytes(BLOCK_BYTES);
         if (block.length > 0 || !transactions.hasNext()) {
@@ -62,14 +63,18 @@ final class BinlogExtract extends BlockInputStream {
             return current.readNBytes(BLOCK_BYTES);
         }
         describedFile = next.file();
-        try (InputStream in = logs.open(next.file(), BinlogEventHead.FIRST_EVENT_OFFSET, next.from())) {
-            return BinlogEventHead.read(in).orElseThrow(EOFException::new).asNotInUse();
-        }
+        return logs.firstEvent(new BinlogSession.LogFile(next.file(), next.to()))
+                .head();
     }
 
-    /** The filters expect a whole log, and take the bytes before the transaction for its magic number. */
+    private static byte[] magic() {
+        return HexFormat.of().parseHex(MariaDbBinlogs.MAGIC);
+    }
+
+    /** The filters expect a whole log. */
     private InputStream open(Transaction transaction) throws IOException {
-        return logs.open(transaction.file(), transaction.from() - BinlogEventHead.FIRST_EVENT_OFFSET, transaction.to());
+        return new SequenceInputStream(
+                new ByteArrayInputStream(magic()), logs.open(transaction.file(), transaction.from(), transaction.to()));
     }
 
     @Override

@@ -18,7 +18,10 @@ import java.util.Optional;
 final class BinlogFollower {
     private static final int MAX_BATCH_TRANSACTIONS = 10_000;
 
-    private final MariaDbBinlogs logs;
+    /** A batch is read again to be stored, so it should still be in the spool. */
+    private static final int MAX_BATCH_BYTES = BinlogSpool.MAX_BYTES / 4;
+
+    private final BinlogSpool logs;
     private final BinlogDatabaseMatcher matcher;
     private final JobMonitor monitor;
     private final Map<String, Transaction> preparedByXid = new HashMap<>();
@@ -28,14 +31,12 @@ final class BinlogFollower {
      * @param end where the next batch begins
      * @param reached a second before which nothing after {@code end} was committed
      * @param gap why no replay can go beyond {@code end}
+     * @param hasMore whether the listed files go on after {@code end}
      */
-    record Batch(List<Transaction> commits, BinlogPosition end, Instant reached, Optional<String> gap) {
-        boolean isFull() {
-            return commits.size() == MAX_BATCH_TRANSACTIONS;
-        }
-    }
+    record Batch(
+            List<Transaction> commits, BinlogPosition end, Instant reached, Optional<String> gap, boolean hasMore) {}
 
-    BinlogFollower(MariaDbBinlogs logs, BinlogDatabaseMatcher matcher, JobMonitor monitor) {
+    BinlogFollower(BinlogSpool logs, BinlogDatabaseMatcher matcher, JobMonitor monitor) {
         this.logs = logs;
         this.matcher = matcher;
         this.monitor = monitor;
@@ -52,14 +53,17 @@ final class BinlogFollower {
     Batch read(List<LogFile> files, BinlogPosition start, Instant after, Instant listed) throws IOException {
         List<Transaction> commits = new ArrayList<>();
         long reached = after.getEpochSecond();
-        long offset = start.offset();
         for (int index = files.stream().map(LogFile::name).toList().indexOf(start.file()); ; index++) {
             LogFile file = files.get(index);
+            boolean isLast = index == files.size() - 1;
+            boolean isStart = file.name().equals(start.file());
+            long first = isStart ? start.offset() : BinlogEventHead.FIRST_EVENT_OFFSET;
+            long offset = first;
             Optional<String> gap = Optional.empty();
-            try (BinlogScanner scanner = new BinlogScanner(logs, matcher, file, offset)) {
-                for (var found = scanner.next();
-                        found.isPresent() && commits.size() < MAX_BATCH_TRANSACTIONS;
-                        found = scanner.next()) {
+            boolean isFull = false;
+            logs.follow(file.name(), first, isLast);
+            try (BinlogScanner scanner = new BinlogScanner(logs, matcher, file, first)) {
+                for (var found = scanner.next(); found.isPresent(); found = scanner.next()) {
                     Transaction next = found.get();
                     monitor.checkCancelled();
                     long second = next.second() <= listed.getEpochSecond() ? next.second() : reached;
@@ -69,21 +73,24 @@ final class BinlogFollower {
                         break;
                     }
                     offset = next.to();
+                    isFull = commits.size() == MAX_BATCH_TRANSACTIONS || offset - first >= MAX_BATCH_BYTES;
+                    if (isFull) {
+                        break;
+                    }
                 }
-                boolean isDone =
-                        gap.isPresent() || commits.size() == MAX_BATCH_TRANSACTIONS || index == files.size() - 1;
-                if (isDone || !scanner.isClosedByServer()) {
-                    return new Batch(
-                            commits,
-                            logs.positionAt(file.name(), offset),
-                            Instant.ofEpochSecond(reached),
-                            isDone
-                                    ? gap
-                                    : Optional.of("The server has crashed, so its binary log %s may lack commits"
-                                            .formatted(file.name())));
+                if (gap.isEmpty() && !isFull && !isLast && !scanner.isClosedByServer()) {
+                    gap = Optional.of(
+                            "The server has crashed, so its binary log %s may lack commits".formatted(file.name()));
                 }
             }
-            offset = BinlogEventHead.FIRST_EVENT_OFFSET;
+            // The spool has one file at a time, so a batch has commits of only one.
+            if (gap.isPresent() || isFull || isLast || !commits.isEmpty()) {
+                BinlogPosition end = isStart && offset == first
+                        ? start
+                        : logs.positionAt(file.name(), isStart ? start.resumeOffset() : first, offset);
+                boolean hasMore = gap.isEmpty() && (isFull || !isLast);
+                return new Batch(commits, end, Instant.ofEpochSecond(reached), gap, hasMore);
+            }
         }
     }
 
@@ -100,10 +107,9 @@ final class BinlogFollower {
                 return Optional.empty();
             }
             case XA_COMMIT -> {
-                findPrepared(next.detail(), new LogFile(next.file(), next.from()));
-                for (LogFile older : olderFiles.reversed()) {
-                    findPrepared(next.detail(), older);
-                }
+                List<LogFile> earlier = new ArrayList<>(olderFiles);
+                earlier.add(new LogFile(next.file(), next.from()));
+                findPrepared(next.detail(), earlier);
                 Transaction prepared = preparedByXid.remove(next.detail());
                 if (prepared == null) {
                     return gap(next, "the commit of an XA transaction whose changes are in no log");
@@ -130,18 +136,24 @@ final class BinlogFollower {
         }
     }
 
-    /** Searches a file for an XA transaction that was prepared before this job's start, unless it is known. */
-    private void findPrepared(String xid, LogFile file) throws IOException {
-        if (preparedByXid.containsKey(xid)) {
-            return;
-        }
-        Map<String, Transaction> found = new HashMap<>();
-        try (BinlogScanner scanner = new BinlogScanner(logs, matcher, file, BinlogEventHead.FIRST_EVENT_OFFSET)) {
-            for (var next = scanner.next(); next.isPresent(); next = scanner.next()) {
-                monitor.checkCancelled();
-                track(next.get(), found);
+    /** Searches for an XA transaction that was prepared before this job's start, unless it is known. */
+    private void findPrepared(String xid, List<LogFile> files) throws IOException {
+        for (LogFile file : files.reversed()) {
+            if (preparedByXid.containsKey(xid)) {
+                return;
             }
+            Map<String, Transaction> found = new HashMap<>();
+            try (BinlogScanner scanner = new BinlogScanner(logs, matcher, file, BinlogEventHead.FIRST_EVENT_OFFSET)) {
+                for (var next = scanner.next(); next.isPresent(); next = scanner.next()) {
+                    monitor.checkCancelled();
+                    track(next.get(), found);
+                }
+                // Ids are reused, so what precedes an unread part may be another transaction.
+                if (scanner.isCutShort()) {
+                    return;
+                }
+            }
+            found.forEach(preparedByXid::putIfAbsent);
         }
-        found.forEach(preparedByXid::putIfAbsent);
     }
 }

@@ -14,6 +14,7 @@ final class BinlogScanner implements Closeable {
     private final InputStream in;
     private long offset;
     private boolean isClosedByServer;
+    private boolean isCutShort;
 
     enum Kind {
         /** It is complete in itself. */
@@ -37,7 +38,7 @@ final class BinlogScanner implements Closeable {
     }
 
     /** Reads from an offset between two transactions up to the file's given size. */
-    BinlogScanner(MariaDbBinlogs logs, BinlogDatabaseMatcher matcher, BinlogSession.LogFile file, long offset)
+    BinlogScanner(BinlogSpool logs, BinlogDatabaseMatcher matcher, BinlogSession.LogFile file, long offset)
             throws IOException {
         this.matcher = matcher;
         this.file = file;
@@ -50,6 +51,11 @@ final class BinlogScanner implements Closeable {
         return isClosedByServer;
     }
 
+    /** Whether the rest of the file could not be read. */
+    boolean isCutShort() {
+        return isCutShort;
+    }
+
     /** Returns empty if no whole transaction is left. */
     Optional<Transaction> next() throws IOException {
         try {
@@ -60,10 +66,20 @@ final class BinlogScanner implements Closeable {
             return Optional.of(readFrom(event));
         } catch (EOFException e) {
             return Optional.empty();
+        } catch (BinlogStream.Unreachable e) {
+            throw e;
         } catch (JobFailed e) {
+            isCutShort = true;
             long damagedAt = offset;
             offset = file.size();
-            return Optional.of(new Transaction(Kind.GAP, file.name(), damagedAt, offset, 0, false, "a damaged event"));
+            return Optional.of(new Transaction(
+                    Kind.GAP,
+                    file.name(),
+                    damagedAt,
+                    offset,
+                    0,
+                    false,
+                    "an event that is damaged, or that the server refuses to send"));
         }
     }
 

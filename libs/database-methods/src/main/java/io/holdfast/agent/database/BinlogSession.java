@@ -3,6 +3,7 @@ package io.holdfast.agent.database;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
 import io.holdfast.agent.stream.RunningProgram;
+import io.holdfast.standard.Sha256;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -13,7 +14,14 @@ final class BinlogSession implements AutoCloseable {
     private static final Duration ANSWER_TIMEOUT = Duration.ofMinutes(2);
     private static final String END_MARKER = "end of answer";
 
+    /** Replicas often take their id from their IPv4 address, and no machine has one in this range. */
+    private static final long FIRST_REPLICA_ID = 0xf000_0000L;
+
+    private static final String RESETS_QUERY = "SHOW GLOBAL STATUS LIKE 'Com_reset'";
+
     private final RunningProgram client;
+    private List<String> firstResets = List.of();
+    private List<String> listedResets = List.of();
 
     record LogFile(String name, long size) {}
 
@@ -34,6 +42,10 @@ final class BinlogSession implements AutoCloseable {
 
     /** The server's logs, oldest first. They have all that was committed before the call. */
     List<LogFile> files() throws IOException {
+        listedResets = query(RESETS_QUERY);
+        if (firstResets.isEmpty()) {
+            firstResets = listedResets;
+        }
         List<LogFile> files = new ArrayList<>();
         for (String line : query("SHOW BINARY LOGS")) {
             String[] columns = line.split("\t", -1);
@@ -43,6 +55,30 @@ final class BinlogSession implements AutoCloseable {
             files.add(new LogFile(columns[0], Long.parseLong(columns[1])));
         }
         return files;
+    }
+
+    /**
+     * Whether the server has run any RESET statement since the first {@link #files}. The new files may have the names and sizes of the
+     * old ones, and a stream stays with the old.
+     */
+    boolean mayHaveReset() throws IOException {
+        return !query(RESETS_QUERY).equals(firstResets);
+    }
+
+    /** Throws unless the server has neither been restarted nor run a RESET statement since the last {@link #files}. */
+    void requireSameFiles() throws IOException {
+        if (!query(RESETS_QUERY).equals(listedResets)) {
+            throw new JobFailed("it may have been reset while it was read");
+        }
+    }
+
+    /**
+     * Returns the id with which this machine follows a source. It is the same in each job: an idle server does not notice that a
+     * stream's reader has gone, until another one comes with its id.
+     */
+    long replicaId(String source) throws IOException {
+        String follower = query("SELECT USER()") + source;
+        return FIRST_REPLICA_ID + Long.parseLong(Sha256.hex(follower).substring(0, 7), 16);
     }
 
     @Override

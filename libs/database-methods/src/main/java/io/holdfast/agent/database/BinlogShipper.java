@@ -8,6 +8,7 @@ import io.holdfast.agent.stream.DumpWriter;
 import io.holdfast.agent.stream.StoredDump;
 import io.holdfast.standard.Continuous;
 import io.holdfast.standard.Coverage;
+import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;
@@ -22,7 +23,8 @@ import java.util.Optional;
  * asks for a new dump.
  */
 final class BinlogShipper {
-    private final MariaDbBinlogs logs;
+    private final MariaDbClientRunner server;
+    private final BinlogSpool logs;
     private final String database;
     private final DumpWriter dump;
     private final JobMonitor monitor;
@@ -55,8 +57,15 @@ final class BinlogShipper {
         }
     }
 
-    private BinlogShipper(MariaDbBinlogs logs, String database, DumpWriter dump, StoredDump base, BinlogPosition start)
+    private BinlogShipper(
+            MariaDbClientRunner server,
+            BinlogSpool logs,
+            String database,
+            DumpWriter dump,
+            StoredDump base,
+            BinlogPosition start)
             throws JobFailed {
+        this.server = server;
         this.logs = logs;
         this.database = database;
         this.dump = dump;
@@ -71,7 +80,25 @@ final class BinlogShipper {
 
     static void ship(MariaDbClientRunner server, String database, DumpWriter dump) throws IOException {
         JobMonitor monitor = dump.monitor();
-        MariaDbBinlogs logs = MariaDbBinlogs.toFollow(server, database, monitor);
+        Optional<String> problem = BinlogCoverageCheck.findProblemToFollow(server, database, monitor);
+        if (problem.isPresent()) {
+            throw new JobFailed("Database %s cannot be protected continuously: %s".formatted(database, problem.get()));
+        }
+        try (BinlogSession session = new BinlogSession(server, monitor)) {
+            BinlogStream.Source source = new BinlogStream.Source(server, monitor, session::requireSameFiles);
+            // No new dump helps if nothing can be streamed, so find that out before asking for one.
+            var _ = source.firstEvent(session.files().getLast());
+            long replicaId = session.replicaId(server.server().file() + "/" + database);
+            try (BinlogSpool logs = new BinlogSpool(source, replicaId)) {
+                continuing(server, logs, database, dump).run(session);
+            }
+        }
+    }
+
+    /** Returns a job that has the newest dump, and what the earlier piece has stored since. */
+    private static BinlogShipper continuing(
+            MariaDbClientRunner server, BinlogSpool logs, String database, DumpWriter dump) throws IOException {
+        JobMonitor monitor = dump.monitor();
         Optional<StoredDump> earlier = dump.previousDump(true);
         Optional<StoredDump> earlierBase =
                 earlier.isPresent() ? earlier.get().folder(PgWalShipper.BASE_FOLDER) : Optional.empty();
@@ -88,14 +115,14 @@ final class BinlogShipper {
         }
         BinlogPosition start = BinlogPosition.of(base)
                 .orElseThrow(() -> requestDump("The last dump has no position in the binary log", monitor));
-        BinlogShipper shipper = new BinlogShipper(logs, database, dump, base, start);
+        BinlogShipper shipper = new BinlogShipper(server, logs, database, dump, base, start);
         identity.noteIn(dump);
         dump.folder(PgWalShipper.BASE_FOLDER).reuseStreams(base);
         dump.closeFolder(PgWalShipper.BASE_FOLDER);
         if (earlierBase.flatMap(BinlogPosition::of).equals(Optional.of(start))) {
             shipper.carryOver(earlier.orElseThrow());
         }
-        shipper.run();
+        return shipper;
     }
 
     private static JobFailed requestDump(String reason, JobMonitor monitor) {
@@ -117,8 +144,8 @@ final class BinlogShipper {
         }
     }
 
-    private void run() throws IOException {
-        try (BinlogSession session = new BinlogSession(logs.server(), monitor)) {
+    private void run(BinlogSession session) throws IOException {
+        try {
             follow(session);
         } catch (Gap gap) {
             JobFailed failure = requestDump(String.valueOf(gap.getMessage()), monitor);
@@ -131,27 +158,29 @@ final class BinlogShipper {
     }
 
     private void follow(BinlogSession session) throws IOException {
-        BinlogCoverageCheck.ReplicaWatch replica = BinlogCoverageCheck.watchReplica(logs.server(), base);
+        BinlogCoverageCheck.ReplicaWatch replica = BinlogCoverageCheck.watchReplica(server, base);
         Cadence cadence = new Cadence(monitor, Continuous.INTERVAL);
         for (boolean isFirst = true; ; isFirst = false) {
             Instant moment = cadence.next();
             List<LogFile> files;
+            boolean mayBeOtherHistory;
             boolean hasUnloggedChanges;
             try {
                 files = session.files();
+                mayBeOtherHistory = isFirst || session.mayHaveReset();
                 hasUnloggedChanges = replica.hasUnloggedChanges(session);
             } catch (IOException e) {
                 if (isFirst) {
                     throw e;
                 }
                 monitor.warn("The binary log ends early: " + e.getMessage());
-                catchUp(logs.filesOnDisk(tail.file()));
+                catchUp(List.of(logs.drain()));
                 return;
             }
             if (hasUnloggedChanges) {
                 throw new Gap("The server has applied changes as a replica without log_slave_updates");
             }
-            requireSameHistory(files);
+            requireSameHistory(files, mayBeOtherHistory);
             catchUp(files);
             until = moment;
             hasAdvanced = true;
@@ -164,16 +193,37 @@ final class BinlogShipper {
         }
     }
 
-    private void requireSameHistory(List<LogFile> files) throws IOException {
-        if (files.stream().anyMatch(file -> file.name().equals(tail.file())) && logs.has(tail)) {
+    private void requireSameHistory(List<LogFile> files, boolean comparesBytes) throws IOException {
+        boolean isListed =
+                files.stream().anyMatch(file -> file.name().equals(tail.file()) && file.size() >= tail.offset());
+        if (isListed && (!comparesBytes || hasTail(files.getLast().name().equals(tail.file())))) {
             return;
         }
         String reason =
                 "The binary log does not continue what is stored: it was purged or reset, or the server was restored";
         // A server that was set up anew looks the same, but for its data.
-        boolean hasData = logs.server().userDatabases(monitor).contains(database)
-                && !logs.server().tables(monitor, database).isEmpty();
+        boolean hasData = server.userDatabases(monitor).contains(database)
+                && !server.tables(monitor, database).isEmpty();
         throw hasData ? new Gap(reason) : otherServer(reason + ". Its database %s has no tables".formatted(database));
+    }
+
+    /** Reads the bytes before the tail anew, and returns whether they are those that were stored. */
+    private boolean hasTail(boolean isGrowing) throws IOException {
+        logs.forget();
+        logs.follow(tail.file(), tail.resumeOffset(), isGrowing);
+        BinlogPosition found;
+        try {
+            found = logs.positionAt(tail.file(), tail.resumeOffset(), tail.offset());
+        } catch (BinlogStream.Unreachable e) {
+            throw e;
+        } catch (JobFailed | EOFException noEventBeginsThere) {
+            return false;
+        }
+        if (!found.text().equals(tail.text())) {
+            return false;
+        }
+        tail = found;
+        return true;
     }
 
     private void catchUp(List<LogFile> files) throws IOException {
@@ -190,13 +240,10 @@ final class BinlogShipper {
                 batch.commits().forEach(commit -> lastCommitSecond = Math.max(lastCommitSecond, commit.second()));
                 hasAdvanced = true;
             }
-            if (!batch.end().equals(tail) && !logs.has(tail)) {
-                throw new JobFailed("The binary log was purged or reset while it was read");
-            }
             tail = batch.end();
             hasAdvanced |= batch.reached().isAfter(until);
             until = batch.reached();
-        } while (batch.isFull());
+        } while (batch.hasMore());
         if (batch.gap().isPresent()) {
             throw new Gap(batch.gap().get());
         }
@@ -207,8 +254,8 @@ final class BinlogShipper {
         if (lastCommitSecond >= lastChange.getEpochSecond()) {
             lastChange = until;
         }
-        new ShippedBinlog(logs.server().isMySql(), storedBytes).noteIn(dump);
-        dump.addNote(BinlogPosition.NOTE_KEY, tail.text());
+        new ShippedBinlog(server.isMySql(), storedBytes).noteIn(dump);
+        tail.noteIn(dump);
         dump.addNote(PitrLogs.END_TIME_KEY, until.toString());
         dump.setCoverage(new Coverage(baseEndTime, until), lastChange);
     }

@@ -186,8 +186,11 @@ final class DatabaseConnectionConfig {
 
     /** Returns a database program that runs as {@code run-as}, or else as {@code defaultUser} if the agent is root. */
     ExternalProgram program(String name, String defaultUser) {
-        return ExternalProgram.of(name)
-                .wrappedIn(wrapperCommand)
+        return program(ExternalProgram.of(name), defaultUser);
+    }
+
+    ExternalProgram program(ExternalProgram program, String defaultUser) {
+        return program.wrappedIn(wrapperCommand)
                 .withEnv(
                         "PATH",
                         get("programs").map(folder -> folder + ":").orElse("") + ExternalProgram.DEFAULT_SEARCH_PATH)

@@ -1,8 +1,5 @@
 package io.holdfast.agent.database;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
-
-import com.google.common.hash.Hashing;
 import com.google.common.io.ByteStreams;
 import io.holdfast.agent.piece.JobFailed;
 import io.holdfast.agent.piece.JobMonitor;
@@ -28,26 +25,19 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The binary logs of a local MariaDB or MySQL server. One database's part is stored ({@link BinlogDatabaseFilter}), and decoded in a restore, which may
+ * The files of a local MariaDB server's binary log, for scheduled backups. One database's part is stored ({@link BinlogDatabaseFilter}), and decoded in a restore, which may
  * give it another name. A position is {@code FILE,OFFSET,FINGERPRINT}: the file's first bytes distinguish it from another server's file of that name.
  *
  * @param folder where the server writes them
  */
 record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
     static final String FILE_NAME_REGEX = "(\\w[\\w.-]{0,150})";
-    private static final Pattern DUMP_POSITION_PATTERN = Pattern.compile(
-            "\n-- CHANGE MASTER TO MASTER_LOG_FILE='" + FILE_NAME_REGEX + "', MASTER_LOG_POS=(\\d{1,18});");
     private static final Pattern POSITION_PATTERN = Pattern.compile(FILE_NAME_REGEX + ",(\\d{1,18}),(\\p{XDigit}+)");
 
     /** The magic number, then time, type and server of the first event. */
     private static final int FINGERPRINT_BYTES = 13;
 
     static final String MAGIC = "fe62696e";
-
-    private static final int DIGEST_SPAN_BYTES = 4096;
-
-    /** The flags of the first event end here. They change when the file is closed. */
-    private static final int FIRST_STABLE_OFFSET = 23;
 
     /** Matches assignments of the original GTID, which a replayed transaction must not reuse: it is new to this server's log. */
     private static final Pattern GTID_ASSIGNMENT =
@@ -56,7 +46,7 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
     /** Returns the server's logs if they can be replayed; otherwise logs the reason to the job. */
     static Optional<MariaDbBinlogs> of(MariaDbClientRunner server, String database, JobMonitor monitor)
             throws IOException {
-        if (isSwitchedOff(server)) {
+        if (BinlogCoverageCheck.isSwitchedOff(server)) {
             return Optional.empty();
         }
         Map<String, String> settings = BinlogCoverageCheck.settings(server, monitor);
@@ -68,26 +58,6 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
         return problem.isEmpty() ? Optional.of(new MariaDbBinlogs(server, folderOf(settings))) : Optional.empty();
     }
 
-    /** @throws JobFailed with what to set, unless the logs can protect the database continuously */
-    static MariaDbBinlogs toFollow(MariaDbClientRunner server, String database, JobMonitor monitor) throws IOException {
-        Map<String, String> settings = BinlogCoverageCheck.settings(server, monitor);
-        Optional<String> problem = isSwitchedOff(server)
-                ? Optional.of("its binary log is not used. Remove 'logs = no' from "
-                        + server.server().file())
-                : findProblem(server, settings, database, monitor);
-        if (problem.isEmpty()) {
-            problem = BinlogCoverageCheck.findProblemToFollow(server, settings, database, monitor);
-        }
-        if (problem.isPresent()) {
-            throw new JobFailed("Database %s cannot be protected continuously: %s".formatted(database, problem.get()));
-        }
-        return new MariaDbBinlogs(server, folderOf(settings));
-    }
-
-    private static boolean isSwitchedOff(MariaDbClientRunner server) {
-        return server.server().get("logs").filter("no"::equals).isPresent();
-    }
-
     private static Path folderOf(Map<String, String> settings) {
         return Path.of(settings.getOrDefault("log_bin_basename", "")).resolveSibling("");
     }
@@ -97,71 +67,28 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
             throws IOException {
         if (server.server().get("host").isPresent()) {
             return Optional.of(
-                    "the agent reads the binary log as files. Run it on the server's machine, with 'socket' instead of 'host' in "
+                    "a scheduled backup reads the binary log as files. Protect the client continuously, or run the agent on the server's machine, with 'socket' instead of 'host' in "
                             + server.server().file());
         }
+        // The folder alone may also exist outside the container of a server.
+        Path index = Path.of(settings.getOrDefault("log_bin_index", ""));
         Path folder = folderOf(settings);
         return BinlogCoverageCheck.findProblem(server, settings, database, monitor)
-                .or(() -> folder.isAbsolute() && Files.isReadable(folder)
+                .or(() -> folder.isAbsolute() && Files.isReadable(folder) && Files.exists(index)
                         ? Optional.empty()
                         : Optional.of("this agent cannot read %s. Run it as root, or in that folder's group"
                                 .formatted(folder)));
     }
 
-    /** Parses the log position from the first bytes of a MariaDB dump. */
-    BinlogPosition parsePosition(byte[] head) throws IOException {
-        Matcher found = DUMP_POSITION_PATTERN.matcher(new String(head, ISO_8859_1));
-        if (!found.find()) {
-            throw new JobFailed("The dump does not record its binary log position");
-        }
-        return positionAt(found.group(1), Long.parseLong(found.group(2)));
-    }
-
-    BinlogPosition positionAt(String name, long offset) throws IOException {
-        String fingerprint = fingerprint(name);
-        try (InputStream in =
-                open(name, Math.min(offset, Math.max(FIRST_STABLE_OFFSET, offset - DIGEST_SPAN_BYTES)), offset)) {
-            return new BinlogPosition(
-                    name,
-                    offset,
-                    fingerprint,
-                    Hashing.sha256().hashBytes(in.readAllBytes()).toString().substring(0, 32));
-        }
-    }
-
-    /** Whether the server's file still has the history that led to a position. */
-    boolean has(BinlogPosition position) throws IOException {
-        try {
-            return positionAt(position.file(), position.offset()).equals(position);
-        } catch (JobFailed goneOrShorter) {
-            return false;
-        }
-    }
-
-    /** Returns a log and those after it, for a server that can no longer list them. */
-    List<BinlogSession.LogFile> filesOnDisk(String first) throws IOException {
-        int dot = first.lastIndexOf('.') + 1;
-        List<BinlogSession.LogFile> files = new ArrayList<>();
-        String name = first;
-        do {
-            files.add(new BinlogSession.LogFile(name, Files.size(folder.resolve(name))));
-            name = first.substring(0, dot) + "%06d".formatted(Long.parseLong(name.substring(dot)) + 1);
-        } while (Files.exists(folder.resolve(name)));
-        return files;
-    }
-
-    /** Opens the bytes between two offsets of a log. */
-    InputStream open(String name, long from, long to) throws IOException {
-        InputStream in = open(name);
-        try {
-            if (Files.size(folder.resolve(name)) < to) {
-                throw new JobFailed("the binary log " + name + " is shorter than its server says");
-            }
-            in.skipNBytes(from);
-            return new BufferedInputStream(ByteStreams.limit(in, to - from));
-        } catch (IOException e) {
-            in.close();
-            throw e;
+    /** Returns the position at the given size of a file. */
+    BinlogPosition positionAt(BinlogSession.LogFile end) throws IOException {
+        String fingerprint = fingerprint(end.name());
+        try (InputStream in = open(end.name())) {
+            in.skipNBytes(BinlogPosition.digestStart(end.size()));
+            String digest = BinlogPosition.digest(in, end.size());
+            return new BinlogPosition(end.name(), end.size(), fingerprint, digest, BinlogEventHead.FIRST_EVENT_OFFSET);
+        } catch (EOFException _) {
+            throw new JobFailed("the binary log " + end.name() + " is shorter than its server says");
         }
     }
 

@@ -32,8 +32,12 @@ record MariaDbClientRunner(DatabaseConnectionConfig server, boolean isMySql, Str
 
     private ExternalProgram program(String name) {
         // A my.cnf might say 'force', and so go on after an error.
-        ExternalProgram program = server.program(name, "")
-                .and("--no-defaults", "--default-character-set=utf8mb4", "--max-allowed-packet=1G");
+        return connecting(server.program(name, "")
+                .and("--no-defaults", "--default-character-set=utf8mb4", "--max-allowed-packet=1G"));
+    }
+
+    /** Adds what a client program needs to reach the server and to log in. */
+    ExternalProgram connecting(ExternalProgram program) {
         for (String key : List.of("host", "port", "socket")) {
             program = program.and(server.get(key).map(value -> "--" + key + "=" + value).stream()
                     .toList());

@@ -192,11 +192,12 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         ServerIdentity.of(server, monitor).noteIn(dump);
         dump.addNote("collation", server.collation(monitor, database));
         DatabaseSpaceCheck.note(dump, server.sql(monitor, database, SIZE_QUERY));
-        // A position costs MySQL a lock, and serves only continuous protection.
-        Optional<MariaDbBinlogs> logs = server.isMySql() && !dump.sharesMoments()
-                ? Optional.empty()
-                : MariaDbBinlogs.of(server, database, monitor);
-        if (logs.isPresent() && !server.isMySql()) {
+        Optional<MariaDbBinlogs> logs =
+                server.isMySql() ? Optional.empty() : MariaDbBinlogs.of(server, database, monitor);
+        boolean isStreamed = dump.sharesMoments()
+                && BinlogCoverageCheck.findProblemToFollow(server, database, monitor)
+                        .isEmpty();
+        if ((logs.isPresent() || isStreamed) && !server.isMySql()) {
             BinlogCoverageCheck.recordReplicaPosition(server, dump);
         }
         List<String> unsafe = server.queryNames(monitor, database, NON_TRANSACTIONAL_QUERY);
@@ -206,23 +207,25 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         }
         ExternalProgram program =
                 server.dumpCommand().and(dump.isUndoCopy() ? setBrokenViewsAside(server, database, dump) : List.of());
+        Optional<BinlogPosition> inFiles;
         Optional<BinlogPosition> position;
-        try (BinlogDumpPosition finder = new BinlogDumpPosition(logs, dump)) {
-            position = storeDump(openDump(server, program, database, !unsafe.isEmpty(), finder, monitor), finder, dump);
+        try (BinlogDumpPosition finder = new BinlogDumpPosition(server, logs, isStreamed, dump)) {
+            inFiles = storeDump(openDump(server, program, database, !unsafe.isEmpty(), finder, monitor), finder, dump);
+            position = finder.stream().or(() -> inFiles);
         }
         if (position.isEmpty()) {
             return;
         }
-        dump.addNote(BinlogPosition.NOTE_KEY, position.get().text());
-        PitrLogs.Clock clock = () -> server.sql(monitor, "SELECT UNIX_TIMESTAMP()");
-        if (server.isMySql()) {
-            PitrLogs.recordEndTime(dump, clock);
+        position.get().noteIn(dump);
+        if (inFiles.isEmpty()) {
+            // The continuous job's moments are those of this machine's clock.
+            PitrLogs.recordEndTime(dump, () -> Long.toString(Instant.now().getEpochSecond()));
             return;
         }
         PitrLogs.add(
                 dump,
-                position.get().withoutDigest(),
-                clock,
+                inFiles.get().withoutDigest(),
+                () -> server.sql(monitor, "SELECT UNIX_TIMESTAMP()"),
                 (from, into) -> logs.orElseThrow().addLogsSince(database, from, into));
     }
 
@@ -253,7 +256,7 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
     /**
      * Stores and closes the stream.
      *
-     * @return the dump's binary log position
+     * @return the dump's position in the files of the binary log
      */
     private static Optional<BinlogPosition> storeDump(
             InputStream statements, BinlogDumpPosition finder, DumpWriter dump) throws IOException {

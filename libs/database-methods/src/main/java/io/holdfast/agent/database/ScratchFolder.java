@@ -27,9 +27,13 @@ final class ScratchFolder implements AutoCloseable {
     /** @param sh the shell, as the user who is to own the folder */
     ScratchFolder(DatabaseConnectionConfig server, ExternalProgram sh, JobMonitor monitor) throws IOException {
         this.server = server;
-        this.shell = sh.and("-c", SCRIPT, "sh", server.get(PARENT_FOLDER_KEY).orElse("/var/tmp"))
+        this.shell = sh.and("-c", SCRIPT, "sh", parent(server).toString())
                 .start(RestoreUndoLog.uncancellableMonitor(monitor));
         this.path = Path.of(shell.readLine());
+    }
+
+    static Path parent(DatabaseConnectionConfig server) {
+        return Path.of(server.get(PARENT_FOLDER_KEY).orElse("/var/tmp"));
     }
 
     Path path() {
