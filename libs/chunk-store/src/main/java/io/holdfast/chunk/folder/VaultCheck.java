@@ -66,8 +66,8 @@ public final class VaultCheck {
         damaged.addAll(writer.lostPacks);
         damaged.addAll(index.unreadableHeaders.keySet());
         doom(damaged.stream().filter(index.packs::containsKey).toList());
-        replaceHeaders();
         Set<Integer> vanished = vanishedPacks();
+        replaceHeaders(vanished);
 
         VaultWalk marks = new VaultWalk(medium, index, writer.source, Optional.empty());
         List<VaultBackup> backups = index.backups().stream()
@@ -177,8 +177,10 @@ public final class VaultCheck {
     /**
      * Writes the PIECE frames of damaged packs again, also those of incomplete backups, of which nothing else would tell. A pack stays while
      * it has a frame that is nowhere else.
+     *
+     * @param vanished receives the lost packs with such a frame
      */
-    private void replaceHeaders() throws IOException {
+    private void replaceHeaders(Set<Integer> vanished) throws IOException {
         Map<Boolean, List<Integer>> byDoom = index.backupsByPack.keySet().stream()
                 .filter(pack -> index.keptUntil(pack).isPresent())
                 .collect(Collectors.partitioningBy(pack -> index.doomedAt(pack).isPresent()));
@@ -200,8 +202,11 @@ public final class VaultCheck {
                     hasAll &= header.isPresent();
                 }
             }
-            if (hasAll || writer.lostPacks.contains(pack)) {
+            if (hasAll) {
                 replaced.add(pack);
+            } else if (writer.lostPacks.contains(pack)) {
+                replaced.add(pack);
+                vanished.add(pack);
             }
         }
         if (!again.isEmpty()) {
@@ -215,9 +220,8 @@ public final class VaultCheck {
         return index.notes.stream()
                 .map(VaultNote::pack)
                 .filter(pack -> index.keptUntil(pack).filter(now::isBefore).isPresent()
-                        && index.doomedAt(pack).isEmpty()
                         && !index.packs.containsKey(pack))
-                .collect(Collectors.toSet());
+                .collect(Collectors.toCollection(HashSet::new));
     }
 
     /** Sends what is missing or in doomed packs, and returns the backups that stay incomplete. */
