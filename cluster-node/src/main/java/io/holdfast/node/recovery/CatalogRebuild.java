@@ -23,7 +23,6 @@ import io.holdfast.standard.PoolResource;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -119,7 +118,7 @@ final class CatalogRebuild {
         });
         CatalogRowBuilder rows = new CatalogRowBuilder(state);
         List<ChunkId> ids = new ArrayList<>();
-        Map<ChunkId, Long> times = new HashMap<>();
+        List<PieceHeader> ofVault = new ArrayList<>();
         for (ChunkId id : store.pieces()) {
             report.progress("Listing backup " + (ids.size() + 1));
             Optional<PieceHeader> header = header(id)
@@ -128,11 +127,14 @@ final class CatalogRebuild {
             if (header.isPresent()) {
                 rows.preview(header.get());
                 ids.add(id);
-                times.put(id, header.get().record().backupTimeMicros());
+                vault.ifPresent(_ -> ofVault.add(header.get()));
             }
         }
         if (vault.isPresent()) {
-            ids.sort(Comparator.comparingLong(id -> times.getOrDefault(id, 0L)));
+            ids = ofVault.stream()
+                    .sorted(PieceHeader.OLDEST_FIRST)
+                    .map(PieceHeader::id)
+                    .toList();
         }
         for (int i = 0; i < ids.size(); i++) {
             report.progress("Reading backup " + (i + 1) + " of " + ids.size());

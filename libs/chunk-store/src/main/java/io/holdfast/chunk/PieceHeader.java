@@ -8,11 +8,13 @@ import io.holdfast.chunk.proto.v2.PieceBody;
 import io.holdfast.chunk.proto.v2.PieceChunking;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Chunking;
+import io.holdfast.standard.Continuous;
 import io.holdfast.standard.FormatException;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -54,6 +56,13 @@ public record PieceHeader(
         int keyEpoch,
         ByteString recovery,
         ByteString rootKey) {
+    /** The order in which backups were made, which a vault's packs do not keep. */
+    public static final Comparator<PieceHeader> OLDEST_FIRST = Comparator.comparing(
+            PieceHeader::record,
+            Comparator.comparingLong(CatalogRecord::backupTimeMicros)
+                    .thenComparing(Continuous.BY_EXTENT)
+                    .thenComparing(CatalogRecord::piece));
+
     private static final int VERSION = 2;
     private static final int MAX_BODY_BYTES = 1 << 20;
     private static final byte[] NONCE = new byte[Frame.NONCE_BYTES];
