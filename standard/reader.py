@@ -403,17 +403,36 @@ def read_map(path: Path) -> tuple[Path, list[Location]]:
     return data_object, [in_object(entry) for entry in entries]
 
 
+def kept_packs(folder: Path) -> set[str]:
+    """Returns the packs of PIECE frames that a vault must still have."""
+    return {
+        found[1]
+        for path in folder.glob("notes/keep-*")
+        if (found := re.fullmatch(r"keep-([0-9]{10})-([0-9]+)", path.name))
+        and int(found[2]) > datetime.now().timestamp()
+    }
+
+
 class Frames:
     """The union of the frames of one or more stores."""
 
     def __init__(self, folders: list[Path]) -> None:
         self.copies: dict[bytes, list[tuple[Path, Location]]] = {}
         self.piece_ids: list[bytes] = []  # in the order of writing
+        self.listed: set[Path] = set()  # the packs whose frames are all known
+        self.lost: list[str] = []
         for folder in folders:
+            kept = kept_packs(folder)
             if maps := objects(folder / "packs", "map"):
                 self.add_bucket(maps)
             elif not objects(folder / "keys", "keys"):
                 self.add_store(folder)
+            kept -= {
+                path.name[:10]
+                for path in self.listed
+                if path.parent == folder / "packs"
+            }
+            self.lost += [f"{folder}: pack {pack}" for pack in sorted(kept)]
 
     def add_bucket(self, newest_first: list[Path]) -> None:
         by_pack: dict[str, list[Path]] = {}
@@ -423,6 +442,7 @@ class Frames:
             for path in maps:
                 with reported(path, error if path == maps[-1] else warning):
                     self.add_frames(*read_map(path))
+                    self.listed.add(path)
                     break
 
     def add_store(self, folder: Path) -> None:
@@ -493,6 +513,11 @@ class Frames:
         if locations is None:
             with reported(path), path.open("rb") as pack:
                 locations = list(scan(pack, stamp))
+                records = sum(48 + found.length for found in locations)
+                if records and 64 + records == path.stat().st_size:
+                    self.listed.add(path)
+        else:
+            self.listed.add(path)
         self.add_frames(path, locations or [])
 
     def add_frames(self, path: Path, locations: list[Location]) -> None:
@@ -605,6 +630,8 @@ def backups(
     frames: Frames, report_damage: Callable[[str], None]
 ) -> dict[UUID, Piece]:
     found: dict[UUID, Piece] = {}
+    for pack in frames.lost:
+        report_damage(f"{pack} is gone or damaged, with backups that it kept")
     for frame_id in dict.fromkeys(frames.piece_ids):
         if (stored := frames.intact(frame_id)) is None:
             report_damage(
@@ -871,14 +898,14 @@ def recovery_slots_in_record(
     return {info["domain"]: info["slot.recovery"] for info in infos}
 
 
-def recovery_slot(
+def find_recovery_key(
     folders: list[Path],
     mbr: Path | None,
     domain: UUID,
     passphrases: list[bytes],
-) -> tuple[bytes, str | bytes]:
-    """Finds a domain's sealed recovery key, and the keyring if there is one,
-    in a copy of KEYS, or else by way of the MBR and RECORD."""
+) -> Key:
+    """Opens a domain's recovery key from the first copy of KEYS that can, or
+    else by way of the MBR and RECORD."""
 
     def existing(kind: str, *patterns: str) -> list[Path]:
         return [
@@ -893,13 +920,23 @@ def recovery_slot(
     def fail(problem: str) -> None:
         raise Invalid(problem)
 
+    refusals: dict[tuple[str, str], Invalid] = {}
     for path in existing(
         "keys", "KEYS", "packs/KEYS", "KEYS.unread-*", "packs/KEYS.unread-*"
     ):
         with reported(path, warning):
             keys = checked_json(path.read_bytes().split(b"\n"), "holdfastKeys")
-            if slot := keys["recoveryKeys"].get(str(domain)):
-                return base64.b64decode(slot), keys.get("keyring", "")
+            slot = keys["recoveryKeys"].get(str(domain))
+            ring = keys.get("keyring", "")
+            if slot and (slot, ring) not in refusals:
+                try:
+                    return open_recovery_slot(
+                        base64.b64decode(slot), ring, domain, passphrases
+                    )
+                except Invalid as refusal:  # a later file may have the secret
+                    refusals[slot, ring] = refusal
+    if refusals:
+        raise next(iter(refusals.values()))
     if mbr is None:
         raise Invalid(
             f"no file KEYS has the recovery key of domain {domain}; name a"
@@ -908,10 +945,13 @@ def recovery_slot(
     with reported(mbr, fail):
         cluster_key, keyring = open_cluster_key(mbr.read_bytes(), passphrases)
     for path in existing("record", "RECORD", "RECORD.before"):
+        sealed = None
         with reported(path, warning):
             slots = recovery_slots_in_record(path.read_bytes(), cluster_key)
             if str(domain) in slots:
-                return base64.b64decode(slots[str(domain)]), keyring
+                sealed = base64.b64decode(slots[str(domain)])
+        if sealed is not None:
+            return open_recovery_slot(sealed, keyring, domain, passphrases)
     raise Invalid(
         f"no file KEYS or RECORD has the recovery key of domain {domain}"
     )
@@ -1310,9 +1350,7 @@ def restore_backup(
     if piece is None:
         raise Invalid(f"there is no backup {backup}; `list` shows the ids")
     domain = piece.frame.domain
-    recovery_key = open_recovery_slot(
-        *recovery_slot(folders, mbr, domain, passphrases), domain, passphrases
-    )
+    recovery_key = find_recovery_key(folders, mbr, domain, passphrases)
     top = root_entry(frames, open_root(piece, recovery_key))
     if os.geteuid() != 0:
         warning("owners are not restored, because only root can set them")

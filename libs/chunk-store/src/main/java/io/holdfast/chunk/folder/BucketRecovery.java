@@ -16,7 +16,9 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -29,6 +31,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -43,6 +46,8 @@ import java.util.stream.Stream;
 public final class BucketRecovery {
     /** Exists until the fetch completes, so that an interrupted one can be repeated. */
     private static final String UNFINISHED_MARKER = BucketSettingsFile.FILE_NAME + ".fetching";
+
+    private static final Pattern KEYS_SET_ASIDE_PATTERN = Pattern.compile("KEYS\\.unread-\\p{XDigit}{1,64}");
 
     private static final int FETCH_THREADS = 8;
 
@@ -150,6 +155,8 @@ public final class BucketRecovery {
         if (vault.isPresent()) {
             DiskIo.REAL.replace(
                     folder.resolve(VaultMarker.FILE_NAME), vault.get().bytes());
+            fetchNotes();
+            fetchKeysSetAside();
         }
         Optional<Instant> record = fetchNewest(records);
         var _ = fetchNewest(keyFiles);
@@ -216,7 +223,11 @@ public final class BucketRecovery {
         Files.createDirectories(folder);
         DiskIo.REAL.replace(folder.resolve(UNFINISHED_MARKER), new byte[0]);
         local.create();
-        try (Stream<Path> left = Files.list(Path.of(local.name()))) {
+        deleteFilesIn(Path.of(local.name()));
+    }
+
+    private static void deleteFilesIn(Path parent) throws IOException {
+        try (Stream<Path> left = Files.list(parent)) {
             for (Path file : left.toList()) {
                 Files.delete(file);
             }
@@ -265,14 +276,48 @@ public final class BucketRecovery {
             return Optional.empty();
         }
         Item newest = copies.getLast().oldestVersion();
-        try (FileOutputStream out = new FileOutputStream(
-                folder.resolve(copies.getLast().name().kind().name()).toFile())) {
-            for (long at = 0; at < newest.bytes(); at += Bucket.PART_BYTES) {
-                out.write(bucket.read(newest.key(), newest.version(), at, Bucket.PART_BYTES));
+        download(newest, copies.getLast().name().kind().name());
+        return Optional.of(newest.written());
+    }
+
+    private void download(Item item, String fileName) throws IOException {
+        try (FileOutputStream out =
+                new FileOutputStream(folder.resolve(fileName).toFile())) {
+            for (long at = 0; at < item.bytes(); at += Bucket.PART_BYTES) {
+                out.write(bucket.read(item.key(), item.version(), at, Bucket.PART_BYTES));
             }
             out.getFD().sync();
         }
-        return Optional.of(newest.written());
+    }
+
+    /** Lets {@link StoreStartupScan} find the lost packs. Must precede the listing of the packs, which are written first. */
+    private void fetchNotes() throws IOException {
+        Path notes = Files.createDirectories(folder.resolve(VaultNote.FOLDER));
+        deleteFilesIn(notes);
+        String prefix = VaultNote.FOLDER + "/";
+        for (Item item : oldestVersions(prefix)) {
+            Optional<VaultNote> note = VaultNote.parse(item.key().substring(prefix.length()));
+            if (note.isPresent()) {
+                Files.createFile(note.get().fileIn(folder));
+            }
+        }
+        DiskIo.REAL.syncFolder(notes);
+    }
+
+    private void fetchKeysSetAside() throws IOException {
+        for (Item item : oldestVersions(FolderChunkStore.KEYS_FILE_PREFIX)) {
+            if (KEYS_SET_ASIDE_PATTERN.matcher(item.key()).matches()) {
+                download(item, item.key());
+            }
+        }
+    }
+
+    private Collection<Item> oldestVersions(String prefix) throws IOException {
+        List<Item> items = new ArrayList<>();
+        bucket.list(prefix, items::add);
+        Map<String, Item> oldest = new HashMap<>();
+        oldestFirst(items).stream().filter(this::isOldEnough).forEach(item -> oldest.putIfAbsent(item.key(), item));
+        return oldest.values();
     }
 
     private List<Fetched> fetchPacks(Map<Integer, List<Found>> packs) throws IOException, InterruptedException {

@@ -16,6 +16,8 @@ public record StartupScanFinding(Kind kind, String message) {
         DAMAGE,
         /** A pack is gone: its chunks count as missing. */
         PACK_LOST,
+        /** A vault promises to keep a pack of backups that is gone or unreadable. Whose backups it had is unknown. */
+        BACKUPS_LOST,
         /** The file STORE was missing; its incarnation was recovered from the packs. */
         STORE_FILE_REBUILT
     }

@@ -33,6 +33,7 @@ public final class StoreReader implements Closeable {
     private static final int CHUNKS_PER_BATCH = 500_000;
 
     private final Path folder;
+    private final boolean isVault;
     private final PackBackend backend;
     private final ChunkIndex index;
     private final PieceCompletenessVerifier verifier = new PieceCompletenessVerifier();
@@ -45,6 +46,7 @@ public final class StoreReader implements Closeable {
      */
     public StoreReader(Path folder) throws IOException {
         this.folder = folder;
+        this.isVault = VaultMarker.isIn(folder);
         this.backend = BucketSettingsFile.openBackend(folder);
         StoreStartupScan scan = StoreStartupScan.scan(folder, backend);
         if (scan.incarnation().isEmpty()) {
@@ -67,13 +69,24 @@ public final class StoreReader implements Closeable {
     /** Describes the missing and damaged packs. Which pieces they held is unknown. */
     public List<String> damageMessages() {
         return findings.stream()
-                .filter(f ->
-                        f.kind() == StartupScanFinding.Kind.DAMAGE || f.kind() == StartupScanFinding.Kind.PACK_LOST)
+                .filter(finding -> switch (finding.kind()) {
+                    case DAMAGE, PACK_LOST, BACKUPS_LOST -> true;
+                    case TORN_TAIL, INDEX_REBUILT, STORE_FILE_REBUILT -> false;
+                })
                 .map(StartupScanFinding::message)
                 .toList();
     }
 
-    /** The ids of all PIECE frames, each once, oldest first. */
+    public boolean isVault() {
+        return isVault;
+    }
+
+    /** Whether this is a vault that should have more {@link #pieces}. */
+    public boolean hasLostBackups() {
+        return findings.stream().anyMatch(finding -> finding.kind() == StartupScanFinding.Kind.BACKUPS_LOST);
+    }
+
+    /** The ids of all PIECE frames, each once, in the order of writing. */
     public List<ChunkId> pieces() {
         return index.pieces().stream()
                 .mapToObj(n -> index.get(n).id())

@@ -5,6 +5,7 @@ import io.holdfast.chunk.folder.IndexRunFile.Listing;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -17,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.Gatherers;
@@ -35,6 +37,7 @@ final class StoreStartupScan {
     private final Path folder;
     private final PackBackend backend;
     private final List<StartupScanFinding> findings = new ArrayList<>();
+    private final Set<Integer> keptPacks;
     private final SortedSet<Integer> packs;
     private final SortedSet<Integer> indexes;
     private final Set<Integer> packsWithBadHeader = new HashSet<>();
@@ -57,7 +60,12 @@ final class StoreStartupScan {
             long fileBytes,
             Optional<Listing> listing,
             boolean inRun,
-            boolean appendable) {}
+            boolean appendable) {
+        /** For a pack that was written whole, and so can have no torn tail. */
+        boolean namesAllFrames() {
+            return end <= fileBytes && (listing.isPresent() || (appendable && end == fileBytes && !entries.isEmpty()));
+        }
+    }
 
     /** Receives the packs, oldest first. */
     interface PackConsumer {
@@ -69,6 +77,8 @@ final class StoreStartupScan {
         this.backend = backend;
         this.incarnation = StoreIdentityFile.read(folder);
         this.hasStoreFile = incarnation.isPresent();
+        // The notes first, since a vault's writer adds a pack before its note.
+        this.keptPacks = VaultMarker.isIn(folder) ? VaultNote.keptPacks(folder, Instant.now()) : Set.of();
         this.packs = backend.packs();
         this.indexes = backend.indexes();
     }
@@ -203,10 +213,18 @@ final class StoreStartupScan {
     void load(List<Listing> inRuns, PackConsumer consumer) throws IOException {
         Map<Integer, Listing> listed = new HashMap<>();
         inRuns.forEach(one -> listed.put(one.pack(), one));
+        SortedSet<Integer> lost = new TreeSet<>(keptPacks);
         for (int pack : packs) {
             Listing one = listed.get(pack);
-            consumer.accept(one == null ? load(pack, pack == packs.last()) : indexedPack(one, List.of(), true));
+            Pack loaded = one == null ? load(pack, pack == packs.last()) : indexedPack(one, List.of(), true);
+            if (loaded.namesAllFrames()) {
+                lost.remove(pack);
+            }
+            consumer.accept(loaded);
         }
+        lost.forEach(pack -> addFinding(
+                StartupScanFinding.Kind.BACKUPS_LOST,
+                "the vault has lost backups that it was to keep: pack %d is gone or damaged".formatted(pack)));
         Set<Integer> known = new HashSet<>(packs);
         indexes.forEach(sequence -> {
             if (known.add(sequence)) {
@@ -215,7 +233,7 @@ final class StoreStartupScan {
                         "the pack of %s is gone; its chunks count as missing".formatted(backend.indexName(sequence)));
             }
         });
-        // A vault skips numbers, and deletes whole packs.
+        // A vault skips numbers, and deletes whole packs. Its notes tell which it must have.
         int first = VaultMarker.isIn(folder)
                 ? lastSequence()
                 : known.stream().mapToInt(Integer::intValue).min().orElse(1);

@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -38,8 +37,9 @@ public final class VaultCopy {
      *
      * @param incomplete the backups that need a damaged or missing frame
      * @param damagedHeaders the PIECE frames without an intact copy
+     * @param lostPacks a message for each pack of backups that the vault should have
      */
-    public record Result(List<PieceHeader> incomplete, Set<ChunkId> damagedHeaders) {}
+    public record Result(List<PieceHeader> incomplete, Set<ChunkId> damagedHeaders, List<String> lostPacks) {}
 
     /** @param vault a vault's folder, or the fetched indexes of its bucket */
     public VaultCopy(Path vault, Path target) {
@@ -84,7 +84,8 @@ public final class VaultCopy {
                 target.resolve(UNFINISHED_MARKER), Files.readAllBytes(vault.resolve(VaultMarker.FILE_NAME)));
         try (PackBackend packs = BucketSettingsFile.openBackend(vault);
                 FolderChunkStore store = FolderChunkStore.open(target, FolderChunkStore.Options.DEFAULT)) {
-            StoreStartupScan.scan(vault, packs).load(List.of(), pack -> {
+            StoreStartupScan scan = StoreStartupScan.scan(vault, packs);
+            scan.load(List.of(), pack -> {
                 for (PackIndexFile.Entry entry : pack.entries()) {
                     if (entry.kind() == FrameKind.PIECE || !store.holds(entry.id())) {
                         copy(packs, pack.sequence(), entry, store);
@@ -94,15 +95,20 @@ public final class VaultCopy {
                 passedBytes += pack.fileBytes();
             });
             List<PieceHeader> incomplete = new ArrayList<>();
-            for (PieceHeader header : headers.values().stream()
-                    .sorted(Comparator.comparingLong(one -> one.record().backupTimeMicros()))
-                    .toList()) {
+            for (PieceHeader header :
+                    headers.values().stream().sorted(PieceHeader.OLDEST_FIRST).toList()) {
                 if (isWanted.test(header) && !store.holdsPiece(header.id()) && !commit(header, store)) {
                     incomplete.add(header);
                 }
             }
             damagedHeaders.removeAll(headers.keySet());
-            return new Result(incomplete, damagedHeaders);
+            return new Result(
+                    incomplete,
+                    damagedHeaders,
+                    scan.findings().stream()
+                            .filter(finding -> finding.kind() == StartupScanFinding.Kind.BACKUPS_LOST)
+                            .map(StartupScanFinding::message)
+                            .toList());
         }
     }
 

@@ -4,6 +4,7 @@ import io.holdfast.standard.Letters;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
@@ -51,6 +52,16 @@ record VaultNote(Kind kind, int pack, long value) {
             return files.flatMap(file -> parse(String.valueOf(file.getFileName())).stream())
                     .collect(Collectors.toSet());
         }
+    }
+
+    /** The packs that a vault must still have at this time. A doomed one counts: its notes go when its backups are written again. */
+    static Set<Integer> keptPacks(Path vault, Instant now) throws IOException {
+        return !Files.isDirectory(vault.resolve(FOLDER))
+                ? Set.of()
+                : list(vault).stream()
+                        .filter(note -> note.kind == Kind.KEEP && note.value > now.getEpochSecond())
+                        .map(VaultNote::pack)
+                        .collect(Collectors.toSet());
     }
 
     Path fileIn(Path vault) {
