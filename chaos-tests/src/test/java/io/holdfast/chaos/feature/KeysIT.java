@@ -248,7 +248,9 @@ class KeysIT {
                 StoreKeysFile.read(cluster.launch.storeFolder("l1"), _ -> {}).orElseThrow();
         Map<UUID, PieceHeader> headers = new HashMap<>();
         try (StoreSet store = new StoreSet(List.of(cluster.launch.storeFolder("l1")))) {
-            store.backups(_ -> {}).forEach(header -> headers.put(header.record().piece(), header));
+            store.backups()
+                    .headers()
+                    .forEach(header -> headers.put(header.record().piece(), header));
         }
         DomainKeyOpener keys = new DomainKeyOpener(then.keyring(), chars(passphrase));
         UUID before = headers.get(old).domain();

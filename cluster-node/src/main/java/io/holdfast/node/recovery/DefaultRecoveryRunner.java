@@ -75,7 +75,10 @@ public final class DefaultRecoveryRunner implements RecoveryRunner {
         CatalogRecord row = JobPlanner.findBackupJob(state, header.piece())
                 .flatMap(JobRecord::row)
                 .orElse(header);
-        return new StoredFacts(ClientNames.currentName(state, row), BackupFactsReader.of(state, row));
+        return new StoredFacts(
+                ClientNames.currentName(state, row),
+                BackupFactsReader.of(state, row),
+                state.lastGoodBackupMicros(row.client()).orElse(0L));
     }
 
     @Override

@@ -90,12 +90,20 @@ final class VaultImport {
                 report.progress("Copying the vault: " + Sizes.of(done) + " of " + total);
             }
         });
+        left.lostPacks().forEach(report::addProblem);
         left.incomplete().forEach(backups::reportIncomplete);
         left.damagedHeaders().forEach(backups::reportDamagedHeader);
         Optional<StoreKeysFile> keys = StoreKeysFile.read(vault, report::addProblem);
         if (keys.isPresent()) {
             for (Path file : StoreKeysFile.copyPaths(store)) {
                 DurableFile.write(file, keys.get().bytes());
+            }
+        }
+        for (Path file : StoreKeysFile.setAsidePaths(vault)) {
+            Optional<StoreKeysFile> aside = StoreKeysFile.readCopy(file, _ -> {});
+            if (aside.isPresent()) {
+                DurableFile.write(
+                        store.resolve(vault.relativize(file)), aside.get().bytes());
             }
         }
         report.addResult("The vault (%s) is copied to %s.".formatted(total, store), Map.of());

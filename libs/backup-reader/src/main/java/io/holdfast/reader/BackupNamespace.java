@@ -28,6 +28,7 @@ import java.util.Optional;
 import java.util.SequencedSet;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -80,18 +81,23 @@ public final class BackupNamespace {
     /** How many more of the recent files were not read ahead than were. */
     private int missedFiles;
 
-    /** @param backups newest first */
-    public BackupNamespace(List<PieceView> backups, Instant now, Opener opener) {
+    /**
+     * @param backups newest first
+     * @param mayLackBackupOf the clients that get no links, since those could lead to an older backup
+     */
+    public BackupNamespace(List<PieceView> backups, Predicate<UUID> mayLackBackupOf, Instant now, Opener opener) {
         this.opener = opener;
         this.rootFolder = new Folder(now, new TreeMap<>());
         Map<String, List<PieceView>> byClient = backups.stream()
                 .collect(Collectors.groupingBy(b -> b.clientName().replace('/', '_')));
         byClient.forEach((client, own) -> rootFolder
                 .items()
-                .put(client, clientFolder(own, BackupQuery.at(now).whole())));
+                .put(
+                        client,
+                        clientFolder(own, mayLackBackupOf, BackupQuery.at(now).whole())));
     }
 
-    private static Folder clientFolder(List<PieceView> backups, BackupQuery query) {
+    private static Folder clientFolder(List<PieceView> backups, Predicate<UUID> mayLackBackupOf, BackupQuery query) {
         Folder client = new Folder(time(backups.getFirst()), new TreeMap<>());
         Map<UUID, Link> links = new HashMap<>();
         for (PieceView backup : backups.reversed()) {
@@ -112,7 +118,8 @@ public final class BackupNamespace {
                 client.items().put(name + "." + label.word(), link);
             }
         }
-        Optional<PieceView> latest = query.newest(backups.stream());
+        Optional<PieceView> latest =
+                query.newest(backups.stream()).filter(backup -> !mayLackBackupOf.test(backup.client()));
         latest.map(backup -> links.get(backup.piece()))
                 .ifPresent(link -> client.items().put(LATEST_LINK, link));
         if (latest.isPresent() && !latest.get().facts().isClean()) {

@@ -9,7 +9,6 @@ import io.holdfast.chunk.folder.BucketSettingsFile;
 import io.holdfast.chunk.folder.LegacyStoreDetector;
 import io.holdfast.chunk.folder.StoreReader;
 import io.holdfast.common.ErrorText;
-import io.holdfast.standard.Continuous;
 import io.holdfast.storage.client.FrameSink;
 import java.io.Closeable;
 import java.io.EOFException;
@@ -18,7 +17,6 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
@@ -27,7 +25,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
-import java.util.function.Consumer;
 
 /**
  * The frames and backups of several stores, such as the disks of a pool or the stores of both sites. A frame is read from the
@@ -58,15 +55,21 @@ public final class StoreSet implements FrameSource, Closeable {
     }
 
     /**
-     * Returns the headers of all backups, newest first. If a job wrote several, the earliest wins, as in a catalog.
+     * The backups that the stores have.
      *
-     * @param damage receives a message for each unreadable pack or header
+     * @param headers newest first. If a job wrote several, the earliest wins, as in a catalog
+     * @param damage a message for each unreadable pack or header
+     * @param lacksVaultBackups whether a vault was to keep further ones, of unknown clients and times
      */
-    public List<PieceHeader> backups(Consumer<String> damage) throws IOException {
+    public record Listing(List<PieceHeader> headers, List<String> damage, boolean lacksVaultBackups) {}
+
+    public Listing backups() throws IOException {
+        List<String> damage = new ArrayList<>();
+        boolean lacksVaultBackups = readers.stream().anyMatch(StoreReader::hasLostBackups);
         Map<UUID, PieceHeader> found = new HashMap<>();
         Set<ChunkId> ids = new LinkedHashSet<>();
         for (StoreReader reader : readers) {
-            reader.damageMessages().forEach(damage);
+            damage.addAll(reader.damageMessages());
             ids.addAll(reader.pieces());
         }
         for (ChunkId id : ids) {
@@ -76,15 +79,20 @@ public final class StoreSet implements FrameSource, Closeable {
                     found.putIfAbsent(header.record().piece(), header);
                 }
             } catch (StoreException e) {
-                damage.accept("The header of a backup cannot be read: " + ErrorText.of(e));
+                damage.add("The header of a backup cannot be read: " + ErrorText.of(e));
+                lacksVaultBackups |= isInVault(id);
             }
         }
-        return found.values().stream()
-                .sorted(Comparator.comparingLong((PieceHeader h) -> h.record().backupTimeMicros())
-                        .thenComparing(PieceHeader::record, Continuous.BY_EXTENT)
-                        .thenComparing(h -> h.record().piece())
-                        .reversed())
-                .toList();
+        return new Listing(
+                found.values().stream()
+                        .sorted(PieceHeader.OLDEST_FIRST.reversed())
+                        .toList(),
+                damage,
+                lacksVaultBackups);
+    }
+
+    public boolean isInVault(ChunkId id) {
+        return readers.stream().anyMatch(reader -> reader.isVault() && reader.holds(id));
     }
 
     @Override

@@ -47,6 +47,7 @@ class BackupNamespaceTest {
                         backup(3, "/srv", "files/full", Map.of("partial", "true")),
                         backup(2, "/srv", "files/full", lacking),
                         backup(1, "/srv", "files/full", lacking)),
+                _ -> false,
                 Instant.EPOCH,
                 _ -> {
                     throw new IOException("nothing is opened");
@@ -57,9 +58,22 @@ class BackupNamespaceTest {
     }
 
     @Test
+    void thereIsNoLatestWhileDamageMayHideANewerBackup() throws IOException {
+        BackupNamespace mount =
+                new BackupNamespace(List.of(backup(1, "/srv", "files/full")), _ -> true, Instant.EPOCH, _ -> {
+                    throw new IOException("nothing is opened");
+                });
+
+        assertThat(mount.list("/db1")).toIterable().containsExactly("1970-01-01T00:00:01Z");
+    }
+
+    @Test
     void latestIsNotShippedWal() throws IOException {
         BackupNamespace mount = new BackupNamespace(
-                List.of(backup(2, "pgwal://main", "pgwal/log"), backup(1, "/srv", "files/full")), Instant.EPOCH, _ -> {
+                List.of(backup(2, "pgwal://main", "pgwal/log"), backup(1, "/srv", "files/full")),
+                _ -> false,
+                Instant.EPOCH,
+                _ -> {
                     throw new IOException("nothing is opened");
                 });
 

@@ -80,6 +80,7 @@ class FuseFileSystemIT {
                         List.of(
                                 BackupNamespaceTest.backup(2, "/srv", "files/full"),
                                 BackupNamespaceTest.backup(1, "/srv", "files/full")),
+                        _ -> false,
                         Instant.EPOCH,
                         _ -> PIECE.open(entries)),
                 System.err::println);

@@ -12,7 +12,7 @@ public final class MountLinks {
 
     /** The time of the backup that a link leads to. */
     public static Moment time(List<PieceView> backups, Instant now, String link) throws IOException {
-        BackupNamespace mount = new BackupNamespace(backups, now, _ -> {
+        BackupNamespace mount = new BackupNamespace(backups, _ -> false, now, _ -> {
             throw new IOException("a link opens no backup");
         });
         return Moment.at(((BackupNamespace.Link) mount.lookup(link)).time());

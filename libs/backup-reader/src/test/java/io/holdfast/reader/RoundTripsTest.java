@@ -196,7 +196,7 @@ class RoundTripsTest {
 
     private BackupNamespace mount(PieceReader piece) {
         return new BackupNamespace(
-                List.of(BackupNamespaceTest.backup(1, "/srv", "files/full")), Instant.EPOCH, _ -> piece);
+                List.of(BackupNamespaceTest.backup(1, "/srv", "files/full")), _ -> false, Instant.EPOCH, _ -> piece);
     }
 
     /** Walks as programs do: lists a folder, and takes its names in an order of their own. */

@@ -25,6 +25,11 @@ interface BackupSource extends Closeable {
     /** Adds labels and client names from the cluster state to the backups of a bare store. */
     default void readClusterState(Optional<char[]> passphrase) {}
 
+    /** Whether damage may hide the backup that a client's name would select. */
+    default boolean mayHideBackupOf(UUID client) {
+        return false;
+    }
+
     PieceHeader header(PieceView backup) throws IOException;
 
     FrameSource frames(PieceView backup);

@@ -79,8 +79,8 @@ public final class MountCommand extends BackupReadCommand {
             }
             return piece;
         };
-        try (FuseFileSystem files =
-                new FuseFileSystem(new BackupNamespace(shown, Instant.now(), opener), output::note)) {
+        try (FuseFileSystem files = new FuseFileSystem(
+                new BackupNamespace(shown, backups.source()::mayHideBackupOf, Instant.now(), opener), output::note)) {
             Runtime.getRuntime().addShutdownHook(new Thread(files::close, "unmount"));
             files.mount(absolute, requireFuseLibrary(), allowOther);
             output.result(

@@ -5,7 +5,6 @@ import io.holdfast.agent.piece.FrameSource;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.RecoveryKey;
 import io.holdfast.chunk.WrongPassphrase;
-import io.holdfast.chunk.folder.VaultMarker;
 import io.holdfast.common.ErrorText;
 import io.holdfast.common.UnreadableFileExplainer;
 import io.holdfast.node.api.ApiException;
@@ -21,6 +20,7 @@ import io.holdfast.node.cli.selection.BackupSelection;
 import io.holdfast.node.cli.spi.RecoveryRunner;
 import io.holdfast.node.cli.support.BucketOptions;
 import io.holdfast.node.cli.support.CliException;
+import io.holdfast.node.cli.support.CliFormat;
 import io.holdfast.node.cli.support.CommandOutput;
 import io.holdfast.node.cli.support.StoreFolder;
 import io.holdfast.node.init.DomainKeyOpener;
@@ -65,10 +65,10 @@ final class StoreBackups implements BackupSource {
     private final @Nullable Path mbr;
     private final CommandOutput output;
     private final StoreSet stores;
-    private final boolean hasVault;
+    private final boolean lacksVaultBackups;
     private final Map<UUID, PieceHeader> headers = new LinkedHashMap<>();
     private Function<CatalogRecord, RecoveryRunner.StoredFacts> factsLookup =
-            header -> new RecoveryRunner.StoredFacts(header.clientName(), BackupFacts.of(header));
+            header -> new RecoveryRunner.StoredFacts(header.clientName(), BackupFacts.of(header), 0);
 
     /** Why the marks are unknown, if they are. */
     private Optional<String> stateProblem = Optional.empty();
@@ -86,10 +86,11 @@ final class StoreBackups implements BackupSource {
                 damageReports.addAll(folder.problems());
                 folders.add(folder.bucket().isPresent() ? folder.path() : findStoreFolder(store));
             }
-            hasVault = folders.stream().anyMatch(VaultMarker::isIn);
             stores = new StoreSet(folders);
-            stores.backups(damageReports::add)
-                    .forEach(header -> headers.put(header.record().piece(), header));
+            StoreSet.Listing listing = stores.backups();
+            damageReports.addAll(listing.damage());
+            lacksVaultBackups = listing.lacksVaultBackups();
+            listing.headers().forEach(header -> headers.put(header.record().piece(), header));
         } catch (IOException | RuntimeException e) {
             deleteTemporary();
             throw e;
@@ -115,8 +116,21 @@ final class StoreBackups implements BackupSource {
         return !damageReports.isEmpty();
     }
 
+    /** A vault's notes say that it has lost backups. For a store, only the cluster state can tell what its damage has cost. */
+    @Override
+    public boolean mayHideBackupOf(UUID client) {
+        return lacksVaultBackups
+                || (isDamaged()
+                        && headers.values().stream()
+                                .map(PieceHeader::record)
+                                .filter(record -> record.client().equals(client))
+                                .limit(1)
+                                .anyMatch(newest -> newest.backupTimeMicros()
+                                        < factsLookup.apply(newest).lastGoodMicros()));
+    }
+
     List<PieceView> all() {
-        return headers.values().stream().map(header -> toView(header.record())).toList();
+        return headers.values().stream().map(this::toView).toList();
     }
 
     @Override
@@ -163,10 +177,13 @@ final class StoreBackups implements BackupSource {
         return store.resolve("RECORD").toFile().length() < Runtime.getRuntime().maxMemory() / HEAP_PER_STATE_BYTE;
     }
 
-    private PieceView toView(CatalogRecord record) {
+    private PieceView toView(PieceHeader header) {
+        CatalogRecord record = header.record();
         RecoveryRunner.StoredFacts stored = factsLookup.apply(record);
         // A vault has its own retention.
-        String state = stored.facts().isEnding() && !hasVault ? stored.facts().state() : BackupFacts.IN_STORE;
+        String state = stored.facts().isEnding() && !stores.isInVault(header.id())
+                ? stored.facts().state()
+                : BackupFacts.IN_STORE;
         Map<String, String> fields = new TreeMap<>(record.optional());
         fields.keySet().removeAll(List.of(BackupFacts.UNCONFIRMED, BackupMark.FIELD));
         fields.putAll(stored.facts().fields());
@@ -233,11 +250,19 @@ final class StoreBackups implements BackupSource {
             try {
                 BackupSelection newest =
                         BackupSelection.newest(name, listBackups(name).stream(), path, at, unclean, output::note);
+                String byId = "To take it all the same, name its id: %s%s"
+                        .formatted(newest.piece().piece(), path.isEmpty() ? "" : ":" + path);
                 if (stateProblem.isPresent() && unclean != Unclean.TAKE) {
                     throw CliException.refused(
                             "The backup of %s may be marked as bad: the store's marks are unknown.".formatted(name),
-                            "To take it all the same, name its id: %s%s"
-                                    .formatted(newest.piece().piece(), path.isEmpty() ? "" : ":" + path));
+                            byId);
+                }
+                if (mayHideBackupOf(newest.piece().client())) {
+                    throw CliException.refused(
+                            "The backup of %s of %s may not be the right one: damage has cost the store backups."
+                                    .formatted(
+                                            name, CliFormat.time(newest.piece().backupTime())),
+                            byId);
                 }
                 return newest;
             } catch (ApiException e) {
@@ -263,13 +288,22 @@ final class StoreBackups implements BackupSource {
 
     @Override
     public RecoveryKey unlock(UUID domain, char[] passphrase) throws IOException, WrongPassphrase {
+        WrongPassphrase refusal = null;
         for (Path folder : folders) {
-            Optional<StoreKeysFile> file = StoreKeysFile.read(folder, output::note);
-            Optional<byte[]> sealed = file.flatMap(keys -> keys.recoveryKey(domain));
-            if (sealed.isPresent()) {
-                return new DomainKeyOpener(file.flatMap(StoreKeysFile::keyring), passphrase)
-                        .openRecoveryKey(domain, sealed.get());
+            for (StoreKeysFile keys : StoreKeysFile.readWithSetAside(folder, output::note)) {
+                Optional<byte[]> sealed = keys.recoveryKey(domain);
+                try {
+                    if (sealed.isPresent()) {
+                        return new DomainKeyOpener(keys.keyring(), passphrase).openRecoveryKey(domain, sealed.get());
+                    }
+                } catch (WrongPassphrase e) {
+                    // The key may be sealed with a secret that only a later file has.
+                    refusal = refusal == null ? e : refusal;
+                }
             }
+        }
+        if (refusal != null) {
+            throw refusal;
         }
         if (mbr == null) {
             throw CliException.failed(

@@ -81,8 +81,12 @@ public interface RecoveryRunner {
         return Optional.empty();
     }
 
-    /** The facts of a backup, with its client's present name. */
-    record StoredFacts(String clientName, BackupFacts facts) {}
+    /**
+     * The facts of a backup, with its client's present name.
+     *
+     * @param lastGoodMicros when that client's newest good backup began; 0 if unknown
+     */
+    record StoredFacts(String clientName, BackupFacts facts, long lastGoodMicros) {}
 
     /**
      * Adds the missing rows for a store's backups to a stopped node's catalog.

@@ -14,9 +14,11 @@ import io.holdfast.standard.FormatException;
 import io.holdfast.standard.Json;
 import io.holdfast.standard.JsonView;
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collection;
 import java.util.HexFormat;
@@ -26,6 +28,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * A store's file {@code KEYS}, with which the passphrase alone opens its backups or recovers its cluster. It is one line of JSON
@@ -133,6 +136,27 @@ public record StoreKeysFile(UUID cluster, String mbr, Map<String, String> recove
         return copyPaths(store).stream()
                 .flatMap(copy -> readCopy(copy, warnings).stream())
                 .findFirst();
+    }
+
+    /** The files that a store's folder keeps because they were damaged, or have a secret that the current one lacks. */
+    public static List<Path> setAsidePaths(Path store) throws IOException {
+        List<Path> found = new ArrayList<>();
+        for (Path folder : List.of(store, store.resolve("packs"))) {
+            try (DirectoryStream<Path> files =
+                    Files.newDirectoryStream(folder, FolderChunkStore.KEYS_FILE_PREFIX + ".unread-*")) {
+                files.forEach(found::add);
+            }
+        }
+        return found;
+    }
+
+    /** Returns what {@link #read} finds, followed by the readable files that were set aside. */
+    public static List<StoreKeysFile> readWithSetAside(Path store, Consumer<String> warnings) throws IOException {
+        return Stream.concat(
+                        read(store, warnings).stream(),
+                        setAsidePaths(store).stream().flatMap(file -> readCopy(file, _ -> {}).stream()))
+                .distinct()
+                .toList();
     }
 
     /** As {@link #read}, for one copy. */
