@@ -172,8 +172,9 @@ public final class FailoverCommand extends ApiCommand {
                 new Requests.Failover(force, cluster.context().operator(), confirmation.reason(), operation);
         FailoverView view = new FailoverProgressPrinter(operation, output)
                 .runWithProgress(node.api(), () -> node.api().failover(request), FailoverView::steps);
+        String done = FailoverPrinter.format(view, preflight.lossLedger()) + rescued(node.api());
         if (plan != null) {
-            output.note(FailoverPrinter.format(view, preflight.lossLedger()));
+            output.note(done);
             var start = new PlanApi.PlanStart(
                     JobCommandSupport.newId(),
                     plan,
@@ -190,11 +191,20 @@ public final class FailoverCommand extends ApiCommand {
             output.result(new FailoverAndRun(view, run), PlanRunPrinter.report(cluster, run));
             return PlanRunPrinter.exitCode(run);
         }
-        output.result(view, FailoverPrinter.format(view, preflight.lossLedger()));
+        output.result(view, done);
         if (config != null) {
             output.note("For all other commands: holdfast operator recover NAME --config " + config);
         }
         return ExitCode.DONE;
+    }
+
+    /** A failover that is done must not end as failed because of this question. */
+    private static String rescued(NodeApi api) {
+        try {
+            return FailoverPrinter.formatRescued(true, api.status().vaults());
+        } catch (ApiException _) {
+            return "";
+        }
     }
 
     /** An estimate, since only the active site can plan a run. */

@@ -10,6 +10,8 @@ import io.holdfast.node.api.ReconcileView;
 import io.holdfast.node.api.StepView;
 import io.holdfast.node.api.SuspendedView;
 import io.holdfast.node.api.SwitchoverView;
+import io.holdfast.node.api.VaultText;
+import io.holdfast.node.api.VaultView;
 import io.holdfast.node.cli.support.CliFormat;
 import io.holdfast.node.cli.support.JobCommandSupport;
 import io.holdfast.node.cli.support.Verbose;
@@ -24,6 +26,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /** Prints failover information as text. */
 final class FailoverPrinter {
@@ -131,6 +134,25 @@ final class FailoverPrinter {
         return noFailover && view.entries().isEmpty()
                 ? "Loss ledger: empty, since there was no failover. What one would lose: holdfast failover --dry-run\n"
                 : formatLosses(view);
+    }
+
+    /**
+     * Says what the vaults have of the backups that a ledger calls lost. Only a leader that has read a vault knows.
+     *
+     * @param vaults null from an older node
+     */
+    static String formatRescued(boolean isSiteLost, @Nullable List<VaultView> vaults) {
+        StringBuilder text = new StringBuilder();
+        for (VaultView vault : Objects.requireNonNullElse(vaults, List.<VaultView>of())) {
+            Optional<String> rescued = VaultText.rescued(vault);
+            if (rescued.isPresent()) {
+                text.append(rescued.get()).append('\n');
+            } else if (isSiteLost && vault.state() != VaultView.State.CURRENT) {
+                text.append("Vault %s may have backups that this site lacks. Once it is read: holdfast loss-ledger\n"
+                        .formatted(vault.name()));
+            }
+        }
+        return text.toString();
     }
 
     /** Formats a lost site's ledger. Never calls it empty, since that site may have done work unknown here. */

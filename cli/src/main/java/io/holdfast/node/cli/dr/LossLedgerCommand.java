@@ -16,7 +16,12 @@ public final class LossLedgerCommand extends ApiCommand {
     @Override
     public int run(ClusterClient cluster, CommandOutput output) {
         LossLedgerView view = cluster.read(api -> api.lossLedger());
-        output.result(view, FailoverPrinter.format(view));
+        output.result(
+                view,
+                FailoverPrinter.format(view)
+                        + FailoverPrinter.formatRescued(
+                                view.epoch() != null && !view.complete(),
+                                cluster.status().vaults()));
         return ExitCode.DONE;
     }
 }

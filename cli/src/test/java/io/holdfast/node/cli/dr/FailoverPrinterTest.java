@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.node.api.LossLedgerView;
 import io.holdfast.node.api.LossLedgerView.SourcePoint;
 import io.holdfast.node.api.Moment;
+import io.holdfast.node.api.VaultView;
 import io.holdfast.standard.BackupRules;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Endpoint;
@@ -13,6 +14,8 @@ import io.holdfast.standard.PlanStep;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class FailoverPrinterTest {
@@ -54,6 +57,26 @@ class FailoverPrinterTest {
         PlanStep step = PlanStep.parse("{\"name\": \"all\", \"restore\": [\"%s\"]}".formatted(member));
         var plan = new PlanResource("shop", List.of(step), false, Optional.empty(), true);
         return FailoverPrinter.formatCommonMoment(LEDGER, CLIENTS, Optional.of(plan));
+    }
+
+    private static VaultView vault(String name, VaultView.State state, VaultView.@Nullable Rescued rescued) {
+        return new VaultView(
+                name, "/mnt/" + name, "P35D", List.of(), false, state, false, 0, null, 0, null, List.of(), rescued);
+    }
+
+    @Test
+    void aLedgerNamesTheVaultsThatHaveOrMayHaveLostBackups() {
+        UUID backup = new UUID(1, 2);
+        List<VaultView> vaults = List.of(
+                vault("read", VaultView.State.CURRENT, new VaultView.Rescued(2, backup, Moment.at(Instant.EPOCH))),
+                vault("unread", VaultView.State.UNKNOWN, null),
+                vault("even", VaultView.State.CURRENT, null));
+
+        assertThat(FailoverPrinter.formatRescued(true, vaults))
+                .hasLineCount(2)
+                .contains("Vault read has 2 backups", "extract " + backup, "Vault unread may have");
+        assertThat(FailoverPrinter.formatRescued(false, vaults)).doesNotContain("may have");
+        assertThat(FailoverPrinter.formatRescued(true, null)).isEmpty();
     }
 
     @Test
