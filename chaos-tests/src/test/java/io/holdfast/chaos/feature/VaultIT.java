@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.holdfast.drill.tree.TreeComparer;
 import io.holdfast.drill.tree.TreeDigest;
 import io.holdfast.drill.tree.TreeMutator;
+import io.holdfast.node.api.Copies;
 import io.holdfast.node.api.JobView;
+import io.holdfast.node.api.Protection;
 import io.holdfast.objectstore.S3Server;
 import io.holdfast.standard.Json;
 import java.nio.file.Files;
@@ -135,6 +137,81 @@ class VaultIT {
     }
 
     @Test
+    void aRecoveredClusterClaimsNoSecondSiteUntilItIsRebuilt() throws Exception {
+        try (S3Server minio = S3Server.minio(Files.createDirectory(temp.resolve("minio")));
+                SmallCluster cluster = new SmallCluster()) {
+            String key = minio.keyFile().toString();
+            var _ = backUp(cluster);
+            UUID kept = backUp(cluster);
+            cluster.awaitAllProtected();
+            cluster.says(
+                    0,
+                    "vault",
+                    "add",
+                    "offsite",
+                    LOCATION,
+                    "--endpoint",
+                    minio.endpoint(),
+                    "--credentials",
+                    key,
+                    "--keep",
+                    "last 1");
+            awaitVault(cluster, "offsite");
+            cluster.processes.kill(List.of("l1", "d1"));
+            Path home = cluster.folder.resolve("cluster");
+            for (String lost : List.of("nodes/l1", "nodes/d1", "operator")) {
+                SmallCluster.deleteTree(home.resolve(lost));
+            }
+
+            assertThat(RecoverIT.bare(
+                            0,
+                            "recover",
+                            "--dir",
+                            home,
+                            "--node",
+                            "l1",
+                            "--yes",
+                            "--passphrase-file",
+                            cluster.passphrase,
+                            "--store",
+                            LOCATION,
+                            "--endpoint",
+                            minio.endpoint(),
+                            "--credentials",
+                            key))
+                    .contains("lacks 1 backup", "storage failover");
+            cluster.launch.startServer("l1");
+            cluster.awaitStatus(status -> status.role().equals("ACTIVE") && status.leader() != null);
+            awaitVault(cluster, "offsite");
+            assertThat(cluster.holdfast.pieces()).singleElement().satisfies(alone -> {
+                assertThat(alone.protection()).isEqualTo(Protection.UNPROTECTED);
+                assertThat(Copies.of(alone).orElseThrow().words()).isEqualTo("local, offsite");
+            });
+
+            RecoverIT.bare(
+                    0,
+                    "recover",
+                    "--dir",
+                    home,
+                    "--node",
+                    "d1",
+                    "--yes",
+                    "--passphrase-file",
+                    cluster.passphrase,
+                    "--mbr",
+                    home.resolve("nodes/l1/mbr.json"));
+            cluster.launch.startServer("d1");
+            cluster.await(
+                    () -> cluster.holdfast.execute("status").out(), status -> status.contains("Link to dr: caught up"));
+            cluster.says(0, "storage", "failover", "backup-media", "--force", "--yes");
+            cluster.says(0, "storage", "failback", "backup-media", "--wait", "60");
+            cluster.await(cluster.holdfast::pieces, all -> all.getFirst().protection() == Protection.DR_PROTECTED);
+            assertThat(cluster.says(0, "verify")).contains("No errors found.");
+            cluster.restoresTo(kept, trees.get(kept), "recovered");
+        }
+    }
+
+    @Test
     void aBackupThatOnlyTheLostSiteAndTheVaultHadIsNamed() throws Exception {
         try (S3Server minio = S3Server.minio(Files.createDirectory(temp.resolve("minio")));
                 SmallCluster cluster = new SmallCluster()) {
@@ -174,6 +251,8 @@ class VaultIT {
             assertThat(shownIn(cluster, "offsite")).containsExactly(both);
             assertThat(cluster.holdfast.execute("status").out())
                     .contains("has 1 backup that this site lacks", "holdfast extract " + lost);
+            assertThat(cluster.says(0, "loss-ledger"))
+                    .contains("Vault offsite has 1 backup", "holdfast extract " + lost);
 
             cluster.launch.startServer("l1");
             cluster.await(

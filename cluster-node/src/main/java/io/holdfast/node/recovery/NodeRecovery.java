@@ -92,6 +92,9 @@ final class NodeRecovery {
     /** The store or vault to recover from; once that is copied or fetched, the node's own store. */
     private Optional<Path> store;
 
+    /** Present once the vault is copied. */
+    private Optional<VaultBackups> ofVault = Optional.empty();
+
     private List<NodeDescription> peerDescriptions = List.of();
 
     NodeRecovery(
@@ -411,6 +414,7 @@ final class NodeRecovery {
         RecoveryCertIssuer issuer = newIssuer(state);
         NodeConfig config = staging.write(keys, issuer.nodeIssuer(), state, settings());
         var _ = rebuildCatalog(config, state, VERIFY_TIMEOUT, rollForward::addBackup);
+        ofVault.ifPresent(backups -> rollForward.loseBothSites(backups.absentJobs()));
         rollForward.apply(
                 new StateCommand.PutResource(issuer.operatorResource(state, newId()), StateCommand.ANY_VERSION));
         rollForward.apply(
@@ -440,6 +444,7 @@ final class NodeRecovery {
         installFoldersAndReport(staging, Optional.of(issuer), state);
         if (vault.isPresent()) {
             vault.get().finish();
+            ofVault.ifPresent(VaultBackups::reportWriteOff);
         }
         if (hostChange.isPresent() && mbr.has(Site.DR)) {
             report.addNextStep("site "
@@ -491,25 +496,23 @@ final class NodeRecovery {
     }
 
     /** Copies a vault, or fetches a bucket's store, into the node's own folder. */
-    private Optional<VaultBackups> bringStore(ClusterState state) throws IOException, InterruptedException {
+    private void bringStore(ClusterState state) throws IOException, InterruptedException {
         if (vault.isPresent()) {
-            VaultBackups backups = new VaultBackups(store.orElseThrow(), state, report);
-            vault.get().run(backups);
+            ofVault = Optional.of(new VaultBackups(
+                    store.orElseThrow(), state, stateBackup.orElseThrow().written(), report));
+            vault.get().run(ofVault.get());
             store = Optional.of(ownStore());
-            return Optional.of(backups);
-        }
-        if (request.bucket().isPresent()) {
+        } else if (request.bucket().isPresent()) {
             var _ = request.bucket().get().fetchInto(ownStore());
             store = Optional.of(ownStore());
         }
-        return Optional.empty();
     }
 
     /** Rebuilds the catalog from the store, and returns {@link CatalogRebuild#hasAllExpectedBackups}. */
     private boolean rebuildCatalog(
             NodeConfig config, ClusterState state, Duration timeoutPerClient, CatalogRebuild.Visitor visitor)
             throws IOException, ConfigException, InterruptedException {
-        Optional<VaultBackups> ofVault = bringStore(state);
+        bringStore(state);
         Path folder = store.orElseThrow();
         report.progress("Reading the indexes of " + folder);
         try (StoreReader reader = new StoreReader(folder);

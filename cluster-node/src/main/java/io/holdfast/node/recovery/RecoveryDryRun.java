@@ -170,8 +170,9 @@ final class RecoveryDryRun {
         report.progress("Reading the indexes of " + folder);
         try (StoreReader store = new StoreReader(folder);
                 CatalogDatabase catalog = CatalogDatabase.open(CatalogDatabaseConfig.embedded(sandbox))) {
-            Optional<VaultBackups> vault =
-                    VaultMarker.isIn(folder) ? Optional.of(new VaultBackups(folder, state, report)) : Optional.empty();
+            Optional<VaultBackups> vault = VaultMarker.isIn(folder)
+                    ? Optional.of(new VaultBackups(folder, state, copy.written(), report))
+                    : Optional.empty();
             new CatalogRebuild(store, copy.node(), state, report)
                     .withVault(vault)
                     .rebuildInto(catalog, _ -> true, found -> {

@@ -151,6 +151,11 @@ final class StateRollForward {
                         .formatted(row.clientName(), name));
     }
 
+    /** @param absent the jobs whose backups the vault has not given */
+    void loseBothSites(List<JobRecord> absent) {
+        state = state.withBothSitesLost(absent);
+    }
+
     /** Applies a command, and reports a refusal as a problem. */
     void apply(StateCommand command) {
         LogEntryResult applied =

@@ -12,7 +12,10 @@ import io.holdfast.replication.state.ExpiredPiece;
 import io.holdfast.replication.state.JobRecord;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -21,32 +24,39 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * Reports how a vault's backups differ from those of its cluster state. Most differences are no problem, since a vault has its
- * own retention and groups. Single use.
+ * Reports how a vault's backups differ from those of its cluster state. A difference is no problem if the vault's own retention or
+ * groups explain it. Single use.
  */
 final class VaultBackups {
     private static final int MAX_NAMED_CLIENTS = 10;
 
     private final String location;
     private final ClusterState state;
+    private final VaultDuty duty;
     private final RecoveryReport report;
     private final Set<UUID> expired = new HashSet<>();
     private final Set<ChunkId> damaged = new HashSet<>();
     private final Set<String> clientsOfAbsent = new TreeSet<>();
+    private final List<JobRecord> absentJobs = new ArrayList<>();
     private long absentCount;
 
-    /** @param vault a vault's folder, or the fetched indexes of its bucket */
-    VaultBackups(Path vault, ClusterState state, RecoveryReport report) throws IOException {
+    /**
+     * @param vault a vault's folder, or the fetched indexes of its bucket
+     * @param written when the vault got that state
+     */
+    VaultBackups(Path vault, ClusterState state, Instant written, RecoveryReport report) throws IOException {
         this.location = BucketSettingsFile.read(vault)
                 .map(bucket -> bucket.location().toString())
                 .orElseGet(vault::toString);
         this.state = state;
+        this.duty = new VaultDuty(state, location, written);
         this.report = report;
     }
 
     /** Whether a backup of the vault belongs in the recovered cluster; counts it if it has expired there. */
     boolean admit(PieceHeader header) {
         UUID id = header.record().piece();
+        duty.addKept(header.record());
         boolean isExpired = state.expiry(id)
                 .map(ExpiredPiece::isExpiredEverywhere)
                 .orElseGet(() -> JobPlanner.findBackupJob(state, id)
@@ -79,11 +89,30 @@ final class VaultBackups {
                 + " is left out: its header " + id + " is damaged in the vault.");
     }
 
-    /** Counts a backup that only the cluster state has. */
+    /** Takes in a backup that only the cluster state has, after all those of the vault. */
     void addAbsent(CatalogRow row) {
-        if (!damaged.contains(row.header())) {
+        JobPlanner.findBackupJob(state, row.piece()).ifPresent(absentJobs::add);
+        if (damaged.contains(row.header())) {
+            return;
+        }
+        if (duty.includes(row.record())) {
+            report.addProblem(CatalogRebuild.describe(row)
+                    + " is in the cluster state, and not in the vault: it was not yet copied, or is lost there.");
+        } else {
             absentCount++;
             clientsOfAbsent.add(row.record().clientName());
+        }
+    }
+
+    List<JobRecord> absentJobs() {
+        return absentJobs;
+    }
+
+    void reportWriteOff() {
+        if (!absentJobs.isEmpty() && !state.hasOneSite()) {
+            report.addNextStep(
+                    "replication waits for the %s that the vault has not given. Once the other site is rebuilt and has caught up: holdfast storage failover DEVICE --force; then: holdfast storage failback DEVICE"
+                            .formatted(Counts.of(absentJobs.size(), "backup")));
         }
     }
 
@@ -96,7 +125,7 @@ final class VaultBackups {
         }
         if (absentCount > 0) {
             report.addResult(
-                    "The vault lacks %s of the cluster state: of other groups, past its retention, or not yet copied. Clients: %s%s."
+                    "The vault lacks %s of the cluster state that it was not to keep, such as those of other groups or past its retention. Clients: %s%s."
                             .formatted(
                                     Counts.of(absentCount, "backup"),
                                     clientsOfAbsent.stream()

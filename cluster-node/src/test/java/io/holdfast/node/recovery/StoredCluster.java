@@ -3,6 +3,7 @@ package io.holdfast.node.recovery;
 import io.holdfast.chunk.ChunkSealer;
 import io.holdfast.chunk.ClientKeys;
 import io.holdfast.chunk.FileAttributes;
+import io.holdfast.chunk.Keyring;
 import io.holdfast.chunk.ManifestEntry;
 import io.holdfast.chunk.ManifestWriter;
 import io.holdfast.chunk.PieceHeader;
@@ -144,7 +145,32 @@ public final class StoredCluster implements AutoCloseable {
         state = applied.state();
     }
 
+    /** Adds a group like the default one, and returns its name. */
+    String group(String name) {
+        Resource like = state.resources(Resource.Type.GROUP).getFirst().resource();
+        apply(new StateCommand.PutResource(
+                new Resource(
+                        UUID.randomUUID(),
+                        like.domain(),
+                        like.category(),
+                        name,
+                        like.type(),
+                        like.info(),
+                        like.catalog(),
+                        like.optional()),
+                StateCommand.MUST_NOT_EXIST));
+        return name;
+    }
+
+    DomainKeyResource keyUnder(Keyring.Unlocked keyring) {
+        return domain.resealed(key, keyring, random);
+    }
+
     ClientKeys client(String name) {
+        return client(name, ClusterFolderCreator.DEFAULT_GROUP);
+    }
+
+    ClientKeys client(String name, String group) {
         UUID id = UUID.randomUUID();
         apply(new StateCommand.PutResource(
                 new ClientResource(
@@ -155,7 +181,7 @@ public final class StoredCluster implements AutoCloseable {
                                 false,
                                 "ada",
                                 key.name(),
-                                ClusterFolderCreator.DEFAULT_GROUP,
+                                group,
                                 Optional.empty(),
                                 false,
                                 BackupRules.NONE,

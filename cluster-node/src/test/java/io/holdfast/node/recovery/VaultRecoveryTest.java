@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.holdfast.chunk.ChunkId;
 import io.holdfast.chunk.ClientKeys;
+import io.holdfast.chunk.Keyring;
 import io.holdfast.chunk.PieceHeader;
 import io.holdfast.chunk.bucket.Bucket;
 import io.holdfast.chunk.bucket.MemoryBucket;
@@ -18,24 +19,32 @@ import io.holdfast.node.api.BackupMark;
 import io.holdfast.node.cli.support.ExitCode;
 import io.holdfast.node.config.MbrNodeBootstrap;
 import io.holdfast.node.config.NodeConfig;
+import io.holdfast.node.init.ClusterFolderCreator;
+import io.holdfast.node.init.StoreKeysFile;
 import io.holdfast.node.state.BackupMarks;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Micros;
+import io.holdfast.standard.Retention;
 import io.holdfast.standard.Site;
+import io.holdfast.standard.VaultResource;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -43,6 +52,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** The commands and the standard's reader, with nothing but a vault and the passphrase. */
 @Tag("slow")
@@ -135,6 +147,24 @@ class VaultRecoveryTest {
                         .toArray());
     }
 
+    private void addVault(String name, Path location, String keep, String... groups) {
+        lost.apply(new StateCommand.PutResource(
+                new VaultResource(
+                                name,
+                                location.toString(),
+                                Retention.parse(keep),
+                                List.of(groups),
+                                false,
+                                Optional.empty(),
+                                VaultResource.Access.NONE)
+                        .toResource(UUID.randomUUID()),
+                StateCommand.MUST_NOT_EXIST));
+    }
+
+    private StoredCluster.Said extract(Object backup) {
+        return withVault("extract", backup, "--target", folder.resolve("out-" + UUID.randomUUID()));
+    }
+
     private StoredCluster.Said recover() {
         return withVault("recover", "--dir", bare, "--yes");
     }
@@ -158,7 +188,9 @@ class VaultRecoveryTest {
     void theNodeGetsACopyInOrderOfTime() throws Exception {
         PieceHeader expired = backup(db, 10);
         PieceHeader old = backup(db, 10);
-        ClientKeys other = lost.client("other");
+        ClientKeys other = lost.client("other", lost.group("others"));
+        addVault("shelf", vault, "P35D", ClusterFolderCreator.DEFAULT_GROUP);
+        addVault("everything", Path.of("/mnt/share"), "P35D");
         backup(other, 1);
         backup(other, 1);
         expire(expired);
@@ -241,6 +273,179 @@ class VaultRecoveryTest {
         assertThat(recovered()).containsExactly(id(whole));
     }
 
+    enum Loss {
+        PACK_AND_INDEX,
+        PACK,
+        INDEX_AND_END_OF_PACK,
+        END_OF_PACK,
+        ONE_BIT
+    }
+
+    /** The cluster state is older than the lost backup, so only the vault can tell. */
+    @ParameterizedTest
+    @EnumSource
+    void aLostHeaderIsNeverPassedOverForAnOlderBackup(Loss loss) throws Exception {
+        PieceHeader old = backup(db, 3);
+        lost.copier().close();
+        feed(VaultMedium.of(vault), old, backup(db, 3));
+        Path pack = vault.resolve("packs/0000000007.pack");
+        switch (loss) {
+            case PACK_AND_INDEX, PACK -> Files.delete(pack);
+            case INDEX_AND_END_OF_PACK, END_OF_PACK -> Files.write(pack, Arrays.copyOf(Files.readAllBytes(pack), 150));
+            case ONE_BIT -> NodeRecoveryTest.flip(pack, -1);
+        }
+        if (loss == Loss.PACK_AND_INDEX || loss == Loss.INDEX_AND_END_OF_PACK) {
+            Files.delete(vault.resolve("packs/0000000007.idx"));
+        }
+
+        StoredCluster.Said byClient = extract("db");
+
+        assertThat(List.of(
+                        byClient.exit(),
+                        withVault("ls", "db").exit(),
+                        withVault("backups").exit(),
+                        withVault("verify-mbr").exit(),
+                        recover().exit(),
+                        extract(id(old)).exit(),
+                        reader("list", vault).exit(),
+                        reader("restore", vault, lost.passphrase, id(old), folder.resolve("python"))
+                                .exit()))
+                .containsExactly(
+                        ExitCode.REFUSED,
+                        ExitCode.REFUSED,
+                        ExitCode.INCOMPLETE,
+                        ExitCode.FAILED,
+                        ExitCode.INCOMPLETE,
+                        ExitCode.DONE,
+                        1,
+                        0);
+        assertThat(byClient.err()).contains("name its id: " + id(old));
+        assertThat(recovered()).containsExactly(id(old));
+    }
+
+    @Test
+    void lostChunksHideNoBackup() throws Exception {
+        PieceHeader old = backup(db, 3);
+        PieceHeader newest = backup(db, 3);
+        saveStateAndFeed(old, newest);
+        Files.delete(vault.resolve("packs/0000000001.pack"));
+
+        StoredCluster.Said said = extract("db");
+
+        assertThat(said.exit()).as("%s", said).isZero();
+        assertThat(said.err()).contains("id " + id(newest));
+    }
+
+    @Test
+    void aDamagedStoreDoesNotPassOverTheNewestBackupEither() throws Exception {
+        PieceHeader old = backup(db, 3);
+        backup(db, 3);
+        Path pack = lost.store.resolve("packs/0000000001.pack");
+        int endOfHeader = (int) Files.size(pack);
+        backup(lost.client("whole"), 3);
+        lost.copier().close();
+        NodeRecoveryTest.flip(pack, endOfHeader - 1);
+        Function<Object, StoredCluster.Said> extract = backup -> StoredCluster.holdfast(
+                "extract",
+                backup,
+                "--target",
+                folder.resolve("out-" + backup),
+                "--store",
+                lost.store,
+                "--passphrase-file",
+                lost.passphrase);
+
+        assertThat(extract.apply("db").exit()).isEqualTo(ExitCode.REFUSED);
+        assertThat(extract.apply(id(old)).exit()).isZero();
+        assertThat(extract.apply("whole").exit()).isZero();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "P35D, 0, 1", // it is behind
+        "P35D, 1, 0", // its first copy, which begins with the newest, was interrupted
+        "forever, 1, 0",
+        "last 1, 0, 1"
+    })
+    void aBackupThatTheVaultShouldHaveIsAProblem(String keep, int copied, int absent) throws Exception {
+        addVault("shelf", Path.of("/mnt/elsewhere"), keep);
+        List<PieceHeader> pieces = List.of(backup(db, 1), backup(db, 1));
+        saveStateAndFeed(pieces.get(copied));
+
+        StoredCluster.Said tried = withVault("verify-mbr");
+        StoredCluster.Said said = recover();
+
+        assertThat(List.of(tried.exit(), said.exit())).containsExactly(ExitCode.FAILED, ExitCode.INCOMPLETE);
+        assertThat(said.out()).contains("! Backup " + id(pieces.get(absent)), "is recovered");
+        assertThat(recovered()).containsExactly(id(pieces.get(copied)));
+    }
+
+    @Test
+    void aBackupPastTheVaultsRetentionIsNoProblem() throws Exception {
+        addVault("shelf", vault, "last 1");
+        backup(db, 1);
+        saveStateAndFeed(backup(db, 1));
+
+        assertThat(withVault("verify-mbr").out()).contains("lacks 1 backup", "PASSED");
+        assertThat(recover().exit()).isZero();
+    }
+
+    @Test
+    void aVaultDoesNotReviveWhatEndsInAStoreBesideIt() throws Exception {
+        PieceHeader kept = backup(db, 1);
+        PieceHeader ending = backup(db, 1);
+        lost.apply(new StateCommand.EndLater(expiring(ending), Optional.empty(), Long.MAX_VALUE, "ada", "hacked"));
+        saveStateAndFeed(kept);
+
+        assertThat(withVault("extract", "db", "--target", folder.resolve("a"), "--store", lost.store)
+                        .err())
+                .contains("id " + id(kept));
+    }
+
+    /** A failover has lost the keyring under which the backup's key is sealed. */
+    @Test
+    void keysThatWereSetAsideOpenTheirBackups() throws Exception {
+        PieceHeader piece = backup(db, 3);
+        saveStateAndFeed(piece);
+        StoreKeysFile before = StoreKeysFile.read(vault, _ -> {}).orElseThrow();
+        SecureRandom random = new SecureRandom();
+        char[] passphrase = Files.readString(lost.passphrase).toCharArray();
+        Supplier<Keyring.Unlocked> newKeyring = () -> Keyring.create(
+                before.cluster(),
+                passphrase,
+                _ -> new byte[1],
+                new Keyring.Author("ada", Instant.now(), new Epoch(1, Site.LOCAL)),
+                random);
+        Keyring.Unlocked lostKeyring = newKeyring.get();
+        StoreKeysFile aside = before.withDomainKeys(List.of(lost.keyUnder(lostKeyring)), new Epoch(1, Site.LOCAL));
+        Function<Keyring.Unlocked, byte[]> with = ring -> new StoreKeysFile(
+                        before.cluster(), before.mbr(), aside.recoveryKeys(), Optional.of(ring.keyring()))
+                .bytes();
+        VaultMedium medium = VaultMedium.of(vault);
+        feed(medium);
+        medium.write(VaultMedium.ClusterFile.KEYS, with.apply(newKeyring.get()), Optional.empty());
+        assertThat(extract(id(piece)).exit()).isNotZero();
+
+        medium.setKeysAside("damaged".getBytes(StandardCharsets.UTF_8));
+        medium.setKeysAside(with.apply(lostKeyring));
+
+        assertThat(List.of(
+                        extract(id(piece)).exit(),
+                        reader("restore", vault, lost.passphrase, id(piece), folder.resolve("python"))
+                                .exit()))
+                .containsOnly(0);
+    }
+
+    @Test
+    void theNodeGetsTheKeysThatWereSetAside() throws Exception {
+        saveStateAndFeed(backup(db, 1));
+        Path aside = Files.copy(vault.resolve("KEYS"), vault.resolve("KEYS.unread-0123456789abcdef"));
+
+        assertThat(recover().exit()).isZero();
+
+        assertThat(ownStore().resolve(aside.getFileName())).hasSameBinaryContentAs(aside);
+    }
+
     @Test
     void backupsThatEndInTheClusterAreStillChosenUnlessTheyAreBad() throws Exception {
         PieceHeader expired = backup(db, 1);
@@ -294,15 +499,23 @@ class VaultRecoveryTest {
 
         for (Path store : List.of(vault, download)) {
             Path target = Path.of(store + "-restored");
-            assertThat(reader("list", store))
+            StoredCluster.Said listed = reader("list", store);
+            assertThat(listed.exit()).as("%s", listed).isZero();
+            assertThat(listed.out())
                     .hasLineCount(2)
                     .contains(id(first).toString(), id(second).toString());
-            reader("restore", store, lost.passphrase, id(first), target);
+            StoredCluster.Said restored = reader("restore", store, lost.passphrase, id(first), target);
+            assertThat(restored.exit()).as("%s", restored).isZero();
             assertThat(target.resolve("10000000000/10000000002")).hasBinaryContent(new byte[] {0, 0, 0, 0, 0, 0, 0, 3});
         }
+
+        for (Bucket.Item item : bucket.items("packs/0000000007-")) {
+            Files.delete(download.resolve(item.key()));
+        }
+        assertThat(reader("list", download).exit()).isOne();
     }
 
-    private static String reader(Object... args) throws Exception {
+    private static StoredCluster.Said reader(Object... args) throws Exception {
         Process process = new ProcessBuilder(Stream.concat(
                                 Stream.of("/usr/bin/python3", "../standard/reader.py"),
                                 Stream.of(args).map(String::valueOf))
@@ -310,7 +523,6 @@ class VaultRecoveryTest {
                 .redirectErrorStream(true)
                 .start();
         String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-        assertThat(process.waitFor()).as(said).isZero();
-        return said;
+        return new StoredCluster.Said(process.waitFor(), said, "");
     }
 }

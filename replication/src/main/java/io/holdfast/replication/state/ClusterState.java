@@ -318,6 +318,24 @@ public final class ClusterState {
         return new ClusterState(next);
     }
 
+    /** Whether this state came from a vault, and the other site has not been in SYNC since. No mark says what that site has. */
+    public boolean isOtherSiteLost() {
+        return sections.site.otherSiteLost;
+    }
+
+    /**
+     * Returns a copy for a node that is recovered from a vault, to seed a new lineage.
+     *
+     * @param absent the jobs whose pieces that node lacks. They become unprotected, so that no store is damaged for lack of them,
+     *     and an operator can write them off. A site that returns after all still delivers them
+     */
+    public ClusterState withBothSitesLost(List<JobRecord> absent) {
+        StateSections next = new StateSections(sections);
+        next.site.otherSiteLost = !hasOneSite();
+        absent.forEach(job -> next.jobs.store(job.withProtectedTime(0)));
+        return new ClusterState(next);
+    }
+
     /** Whether the passive site may take over without an operator, where there is a witness. */
     public boolean autoFailover() {
         return !sections.site.autoFailoverOff;

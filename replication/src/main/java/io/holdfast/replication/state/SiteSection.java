@@ -45,6 +45,7 @@ final class SiteSection extends ClusterStateSection {
     long forcedFailoverMicros;
     long recoveredMicros;
     boolean drNeverSynced;
+    boolean otherSiteLost;
     boolean autoFailoverOff;
     AckPolicy ackPolicy = AckPolicy.AVAILABILITY;
     FailoverProfile.Requires autoFailoverRequires = FailoverProfile.Requires.METADATA;
@@ -95,6 +96,7 @@ final class SiteSection extends ClusterStateSection {
         builder.setForcedMicros(forcedFailoverMicros)
                 .setRecoveredMicros(recoveredMicros)
                 .setDrIsNew(drNeverSynced)
+                .setOtherSiteLost(otherSiteLost)
                 .setAutoFailoverOff(autoFailoverOff)
                 .setProtectionPolicy(ackPolicy == AckPolicy.PROTECTION);
         if (autoFailoverRequires != FailoverProfile.Requires.METADATA) {
@@ -130,6 +132,7 @@ final class SiteSection extends ClusterStateSection {
         forcedFailoverMicros = proto.getForcedMicros();
         recoveredMicros = proto.getRecoveredMicros();
         drNeverSynced = proto.getDrIsNew();
+        otherSiteLost = proto.getOtherSiteLost();
         autoFailoverOff = proto.getAutoFailoverOff();
         ackPolicy = proto.getProtectionPolicy() ? AckPolicy.PROTECTION : AckPolicy.AVAILABILITY;
         autoFailoverRequires =
@@ -187,6 +190,7 @@ final class SiteSection extends ClusterStateSection {
         if (replicationStatus.mode() == ReplicationStatus.Mode.SYNC) {
             forcedFailoverMicros = 0;
             drNeverSynced = false;
+            otherSiteLost = false;
         }
         AbandonedSite lost = abandonedSite;
         boolean heard = replicationStatus.mode() == ReplicationStatus.Mode.SYNC

@@ -6,7 +6,6 @@ import io.holdfast.node.api.VaultView;
 import io.holdfast.node.state.StateQueries;
 import io.holdfast.replication.state.ClusterState;
 import io.holdfast.replication.state.FailedOverStorage;
-import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.Identifier;
 import io.holdfast.standard.Site;
@@ -75,7 +74,7 @@ public record BackupCopies(
         ClusterState state = queries.state();
         return StateQueries.jobIdOf(backup)
                 .flatMap(state::job)
-                .filter(JobRecord::isUnprotectedPiece)
+                .filter(job -> job.isUnprotectedPiece() && !state.isOtherSiteLost())
                 .filter(job -> job.recovered()
                         || state.lossLedger().stream()
                                 .anyMatch(loss -> loss.job().equals(job.id())))

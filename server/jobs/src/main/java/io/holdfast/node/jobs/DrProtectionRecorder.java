@@ -61,14 +61,14 @@ public final class DrProtectionRecorder {
     private final DrMarkAckTracker ackTracker = new DrMarkAckTracker();
     private final PiecePresencePoller presencePoller = new PiecePresencePoller(Duration.ofSeconds(1), System::nanoTime);
 
-    /** No mark is shown while a store at DR, or at the other site, has unrepaired damage. */
+    /** No mark is shown while a store at DR, or at the other site, has unrepaired damage, or that site has yet to be rebuilt. */
     private final BooleanSupplier isOtherSiteDamaged;
 
     public DrProtectionRecorder(
             RaftClusterStateStore stateStore, NodeRpcClients rpcClients, BooleanSupplier isOtherSiteDamaged) {
         this.stateStore = stateStore;
         this.rpcClients = rpcClients;
-        this.isOtherSiteDamaged = isOtherSiteDamaged;
+        this.isOtherSiteDamaged = () -> stateStore.state().isOtherSiteLost() || isOtherSiteDamaged.getAsBoolean();
     }
 
     /**
