@@ -45,7 +45,7 @@ import io.holdfast.node.state.StateQueries;
 import io.holdfast.node.state.WriteAckWaiter;
 import io.holdfast.node.stores.PoolReconciler;
 import io.holdfast.node.stores.StoreGcClients;
-import io.holdfast.node.vaults.Vaults;
+import io.holdfast.node.vaults.VaultFeeders;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -75,7 +75,7 @@ final class ServiceWiring {
     final JobApiService jobApi;
     final FileSearchService fileSearch;
     final PlanService plans;
-    final Vaults vaults;
+    final VaultFeeders vaults;
     final List<LeaderTask> leaderTasks;
 
     ServiceWiring(

@@ -24,7 +24,7 @@ import io.holdfast.node.stores.StoreReplicationService;
 import io.holdfast.node.vaults.SiteStores;
 import io.holdfast.node.vaults.VaultAccess;
 import io.holdfast.node.vaults.VaultFallback;
-import io.holdfast.node.vaults.Vaults;
+import io.holdfast.node.vaults.VaultFeeders;
 import io.holdfast.replication.ship.ShipReport;
 import io.holdfast.replication.ship.ShipStatus;
 import io.holdfast.replication.site.HostHealthReport;
@@ -149,18 +149,18 @@ final class StorageWiring {
                 .orElse(ShipReport.NONE);
     }
 
-    Vaults newVaults(CoreWiring core, BooleanSupplier mayExpire) throws IOException {
+    VaultFeeders newVaults(CoreWiring core, BooleanSupplier mayExpire) throws IOException {
         RaftClusterStateStore stateStore = core.stateStore;
         String settings = NodeYamlEditor.portableSettings(InputFiles.readText(config.file()));
-        Vaults.RecordSource record = () -> new StateBackupFile(
+        VaultFeeders.RecordSource record = () -> new StateBackupFile(
                         config.node(),
                         core.clock.instant(),
                         core.guard.max(),
                         settings,
                         core.raft.readTail(stateStore.lineage()))
                 .seal(clusterKey, new SecureRandom());
-        return new Vaults(
-                new Vaults.Node(
+        return new VaultFeeders(
+                new VaultFeeders.Node(
                         stateStore,
                         core.rpcClients,
                         SiteStores.of(store, store.map(_ -> storageEndpoint()), stateStore, core.rpcClients),

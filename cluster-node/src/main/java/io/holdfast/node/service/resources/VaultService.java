@@ -5,14 +5,14 @@ import io.holdfast.node.api.ResourceView;
 import io.holdfast.node.api.VaultApi;
 import io.holdfast.node.api.VaultView;
 import io.holdfast.node.state.MixedVersionGuard;
-import io.holdfast.node.vaults.Vaults;
+import io.holdfast.node.vaults.VaultFeeders;
 import io.holdfast.replication.state.StateCommand;
 import io.holdfast.standard.Resource;
 import java.util.List;
 import java.util.Optional;
 
 /** Serves the state, the preparation and the checks of vaults. */
-public record VaultService(Vaults feeders, MixedVersionGuard versionGuard) implements VaultApi {
+public record VaultService(VaultFeeders feeders, MixedVersionGuard versionGuard) implements VaultApi {
 
     /** The sealed key becomes a part of the cluster state. */
     private static final int MAX_KEY_CHARS = 16 << 10;

@@ -4,7 +4,7 @@ import io.holdfast.node.health.HealthChecks.Fact;
 import io.holdfast.node.health.VaultHealthChecks;
 import io.holdfast.node.site.PeerMonitor;
 import io.holdfast.node.state.StateQueries;
-import io.holdfast.node.vaults.Vaults;
+import io.holdfast.node.vaults.VaultFeeders;
 import io.holdfast.node.view.BackupCopies;
 import io.holdfast.replication.state.JobRecord;
 import io.holdfast.standard.Micros;
@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 public record CopyMonitor(
         Site site,
         Supplier<StateQueries> queries,
-        Vaults vaults,
+        VaultFeeders vaults,
         PeerMonitor peerMonitor,
         BooleanSupplier isLeader,
         Predicate<JobRecord> isProtected,

@@ -219,8 +219,8 @@ public final class VaultCheck {
     private Set<Integer> vanishedPacks() {
         return index.notes.stream()
                 .map(VaultNote::pack)
-                .filter(pack -> index.keptUntil(pack).filter(now::isBefore).isPresent()
-                        && !index.packs.containsKey(pack))
+                .filter(pack ->
+                        index.keptUntil(pack).filter(now::isBefore).isPresent() && !index.packs.containsKey(pack))
                 .collect(Collectors.toCollection(HashSet::new));
     }
 

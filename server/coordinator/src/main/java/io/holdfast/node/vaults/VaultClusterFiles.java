@@ -23,14 +23,14 @@ final class VaultClusterFiles {
     private static final Duration LOCK_INTERVAL = Duration.ofDays(1);
 
     private final VaultMedium medium;
-    private final Vaults.Node node;
+    private final VaultFeeders.Node node;
     private Optional<StoreKeysFile> writtenKeys = Optional.empty();
     private Instant keysLockedUntil = Instant.EPOCH;
     private long writtenIndex = -1;
     private Instant writtenAt = Instant.EPOCH;
     private Instant lockedAt = Instant.EPOCH;
 
-    VaultClusterFiles(VaultMedium medium, Vaults.Node node) {
+    VaultClusterFiles(VaultMedium medium, VaultFeeders.Node node) {
         this.medium = medium;
         this.node = node;
     }

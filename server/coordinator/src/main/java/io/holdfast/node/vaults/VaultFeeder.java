@@ -55,7 +55,7 @@ final class VaultFeeder {
     final Resource resource;
     final Epoch epoch;
     private final VaultResource vault;
-    private final Vaults.Node node;
+    private final VaultFeeders.Node node;
     private final VaultAccess access;
     private final Path mirrors;
     private final ListedBackups listing;
@@ -76,7 +76,7 @@ final class VaultFeeder {
     private List<VaultBackup> listed = List.of();
     private Instant reviewedAt = Instant.EPOCH;
 
-    VaultFeeder(Resource resource, Epoch epoch, Vaults.Node node, VaultAccess access) {
+    VaultFeeder(Resource resource, Epoch epoch, VaultFeeders.Node node, VaultAccess access) {
         this.resource = resource;
         this.epoch = epoch;
         this.vault = VaultResource.of(resource);

@@ -38,7 +38,7 @@ final class VaultSession implements Closeable {
 
     final VaultMarker marker;
     private final VaultMedium medium;
-    private final Vaults.Node node;
+    private final VaultFeeders.Node node;
     private final FrameRepairer.RemoteStore source;
     private final VaultWriter.Options options;
     private final VaultClusterFiles clusterFiles;
@@ -47,7 +47,7 @@ final class VaultSession implements Closeable {
     VaultSession(
             VaultMedium medium,
             VaultMarker marker,
-            Vaults.Node node,
+            VaultFeeders.Node node,
             FrameRepairer.RemoteStore source,
             VaultWriter.Options options)
             throws IOException {

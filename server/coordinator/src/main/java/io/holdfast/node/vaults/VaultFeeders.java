@@ -34,8 +34,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The vaults of a cluster. On the active site's leader it keeps one {@link VaultFeeder} for each. Thread-safe. */
-public final class Vaults implements AutoCloseable {
-    private static final Logger LOG = LoggerFactory.getLogger(Vaults.class);
+public final class VaultFeeders implements AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(VaultFeeders.class);
     private static final Duration PREPARE_TIMEOUT = Duration.ofSeconds(50);
 
     private final Node node;
@@ -70,7 +70,7 @@ public final class Vaults implements AutoCloseable {
             Path mbrFile,
             InstantSource clock) {}
 
-    public Vaults(Node node, VaultAccess access) {
+    public VaultFeeders(Node node, VaultAccess access) {
         this.node = node;
         this.access = access;
     }
