@@ -612,10 +612,22 @@ abstract class BinlogShippingContract extends DatabaseServers {
     }
 
     @Test
-    void aLogThatWasPurgedOrResetNeedsANewDumpUnlessTheServerIsEmpty() throws Exception {
+    void aFileThatIsPurgedRightAfterItWasSentIsFollowedToItsEnd() throws Exception {
         String db = database();
-        Backup dump = dump(db);
-        Backup job = follow(db, dump).complete();
+        Backup job = follow(
+                        db,
+                        List.of(() -> {
+                            insert(db, "old");
+                            flushAndPurge();
+                            insert(db, "new");
+                        }),
+                        dump(db))
+                .complete();
+
+        assertThat(rows(job, "")).isEqualTo("dumped,old,new");
+    }
+
+    private void flushAndPurge() throws IOException {
         String newest = sql("", "FLUSH LOGS; SHOW BINARY LOGS")
                 .lines()
                 .toList()
@@ -625,6 +637,14 @@ abstract class BinlogShippingContract extends DatabaseServers {
         Waits.await()
                 .until(() -> sql("", "PURGE BINARY LOGS TO '" + newest + "'; SHOW BINARY LOGS")
                         .startsWith(newest));
+    }
+
+    @Test
+    void aLogThatWasPurgedOrResetNeedsANewDumpUnlessTheServerIsEmpty() throws Exception {
+        String db = database();
+        Backup dump = dump(db);
+        Backup job = follow(db, dump).complete();
+        flushAndPurge();
         assertAsksForDump(follow(db, dump, job), "purged or reset");
 
         Backup newer = dump(db);

@@ -23,7 +23,16 @@ final class BinlogSession implements AutoCloseable {
     private List<String> firstResets = List.of();
     private List<String> listedResets = List.of();
 
-    record LogFile(String name, long size) {}
+    record LogFile(String name, long size) {
+        /** Whether this is the file that the server begins after another. */
+        boolean follows(String other) {
+            return number(name) == number(other) + 1;
+        }
+
+        private static long number(String name) {
+            return Long.parseLong(name.substring(name.lastIndexOf('.') + 1));
+        }
+    }
 
     BinlogSession(MariaDbClientRunner server, JobMonitor monitor) throws IOException {
         client = server.client("").and("--unbuffered").silentFor(ANSWER_TIMEOUT).start(monitor);

@@ -14,6 +14,7 @@ import java.io.InputStream;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * One job that protects a MariaDB or MySQL database continuously. Each of its pieces has the newest dump and the {@link
@@ -179,6 +180,10 @@ final class BinlogShipper {
             }
             if (hasUnloggedChanges) {
                 throw new Gap("The server has applied changes as a replica without log_slave_updates");
+            }
+            // A server purges a file only after it has sent it, so the stream has its rest.
+            if (!mayBeOtherHistory && files.getFirst().follows(tail.file())) {
+                files = Stream.concat(Stream.of(logs.finish()), files.stream()).toList();
             }
             requireSameHistory(files, mayBeOtherHistory);
             catchUp(files);

@@ -69,8 +69,14 @@ final class BinlogSpool implements Closeable {
 
     /** Ends the connection, and returns as much of the followed file as it has sent. */
     LogFile drain() throws IOException {
+        Objects.requireNonNull(followed).stop();
+        return finish();
+    }
+
+    /** Returns as much of the followed file as the connection sends until it ends by itself, as it does after the file's last event. */
+    LogFile finish() throws IOException {
         BinlogStream stream = Objects.requireNonNull(followed);
-        stream.stop();
+        stream.keepConnection();
         for (long before = -1; before < end; receive(BLOCK_BYTES)) {
             before = end;
         }

@@ -21,7 +21,7 @@ final class BinlogStream extends BlockInputStream {
     private long offset;
     private long eventStart;
     private long eventEnd;
-    private boolean isStopped;
+    private boolean mayReconnect = true;
 
     /** No connection to the log could be made, which says nothing about what it contains. */
     static final class Unreachable extends JobFailed {
@@ -73,10 +73,14 @@ final class BinlogStream extends BlockInputStream {
         return firstEvent;
     }
 
-    /** Lets the stream end after what has already arrived. */
+    /** Ends the connection. What has already arrived can be read. */
     void stop() throws IOException {
-        isStopped = true;
         download.stop();
+    }
+
+    /** Lets the stream end with its present connection. */
+    void keepConnection() {
+        mayReconnect = false;
     }
 
     private BinlogEventHead readFirstEvent() throws IOException {
@@ -101,7 +105,7 @@ final class BinlogStream extends BlockInputStream {
             return firstEvent.head();
         }
         byte[] block = tryRead(0);
-        if (block.length == 0 && !isStopped) {
+        if (block.length == 0 && mayReconnect) {
             long from = offset == eventEnd ? offset : eventStart;
             download.close();
             download = new BinlogDownload(source.server(), file, from, replicaId, source.monitor());
