@@ -7,6 +7,7 @@ import io.holdfast.node.api.RestorePointApi.Reason;
 import io.holdfast.node.api.RestorePointApi.Refusal;
 import io.holdfast.node.api.RestorePointApi.Unclean;
 import io.holdfast.node.api.RestorePointApi.Wish;
+import io.holdfast.standard.Coverage;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.Source;
 import io.holdfast.standard.SourceKind;
@@ -142,6 +143,14 @@ final class Answers {
         return refuse(
                 Reason.GAP,
                 "The stored WAL of " + source + " " + gap,
+                "Choose a moment that it has, or name none for the newest state");
+    }
+
+    Outcome logGap(String database, Coverage gap) {
+        return refuse(
+                Reason.GAP,
+                "The stored log of %s has a gap between %s and %s"
+                        .formatted(database, time(gap.from()), time(gap.until())),
                 "Choose a moment that it has, or name none for the newest state");
     }
 

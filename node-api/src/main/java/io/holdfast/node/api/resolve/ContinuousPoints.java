@@ -8,6 +8,7 @@ import io.holdfast.standard.Coverage;
 import io.holdfast.standard.Micros;
 import java.time.Instant;
 import java.util.Comparator;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
@@ -100,6 +101,23 @@ final class ContinuousPoints {
                 .min(Comparator.comparing((StoredBackup one) -> !one.facts().isClean())
                         .thenComparing(StoredBackup.NEWEST_FIRST))
                 .map(one -> new Outcome.Found(one, Optional.of(moment)));
+    }
+
+    /** The time between two logs in which a moment lies, from the last stored second to the next. */
+    Optional<Coverage> gapAround(Instant moment, Service service) {
+        List<Coverage> spans = history.backups()
+                .filter(one -> query.matches(one.facts()) && !one.facts().isEnding() && service.hasMade(one))
+                .flatMap(one -> one.coverage().stream())
+                .toList();
+        return spans.stream()
+                .map(Coverage::until)
+                .filter(moment::isAfter)
+                .max(Comparator.naturalOrder())
+                .flatMap(end -> spans.stream()
+                        .map(Coverage::from)
+                        .filter(moment::isBefore)
+                        .min(Comparator.naturalOrder())
+                        .map(next -> new Coverage(end, next)));
     }
 
     /** Whether a listed or running job has anything after a scheduled backup. */

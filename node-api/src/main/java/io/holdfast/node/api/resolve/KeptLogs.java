@@ -16,16 +16,17 @@ import java.util.function.BinaryOperator;
  * since the replay ends before the machine left service.
  */
 record KeptLogs(BackupHistory history, Answers answers, String database) {
-    /** @param walGap the refusal that explains more, if the server's WAL is shipped */
-    Outcome find(Instant moment, Service service, Optional<Outcome> walGap) {
+    /** @param shippedGap the refusal that explains more, if the log is shipped */
+    Outcome find(Instant moment, Service service, Optional<Outcome> shippedGap) {
         BackupQuery query = BackupQuery.UNDATED.containing(database);
         List<StoredBackup> all = history.backups()
                 .filter(one -> query.matches(one.facts()) && !one.facts().isEnding())
                 .toList();
         List<StoredBackup> own = all.stream().filter(service::hasMade).toList();
         Optional<StoredBackup> next = firstEndingAfter(moment, own);
-        if (walGap.isPresent() && next.filter(one -> notes(one).mayHaveLogs()).isEmpty()) {
-            return walGap.get();
+        if (shippedGap.isPresent()
+                && next.filter(one -> notes(one).mayHaveLogs()).isEmpty()) {
+            return shippedGap.get();
         }
         if (next.or(() -> own.stream().findFirst())
                 .filter(one -> notes(one).isUnlogged())

@@ -291,7 +291,10 @@ public final class RestorePointResolver {
                 if (!points.reachesBeyond(limitMicros)) {
                     notePendingWal(history.shipping(database), moment);
                 }
-                return kept.find(moment, service.get(), Optional.empty());
+                return kept.find(
+                        moment,
+                        service.get(),
+                        points.gapAround(moment, service.get()).map(gap -> answers.logGap(database, gap)));
             });
         }
         ShippedWal wal = new ShippedWal(history, answers, database, nowMicros);

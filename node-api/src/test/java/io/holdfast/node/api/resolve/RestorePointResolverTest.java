@@ -201,6 +201,18 @@ class RestorePointResolverTest {
     }
 
     @Test
+    void aGapInAFollowedBinaryLogIsNamed_unlessTheNextDumpHasItsLogs() {
+        dump(CRM, 100, Site.LOCAL);
+        add(CRM, "mariadb/log", 102, Site.LOCAL, Map.of(Coverage.FIELD, new Coverage(at(101), at(120)).text()));
+        UUID next = dump(CRM, 130, Site.LOCAL);
+        add(CRM, "mariadb/log", 132, Site.LOCAL, Map.of(Coverage.FIELD, new Coverage(at(131), at(160)).text()));
+        assertThat(moment(CRM, 125).backup()).isEqualTo(next);
+
+        notes.put(next.toString(), new DumpNotes(Optional.of(at(131)), List.of(), false));
+        assertRefused(moment(CRM, 125), Reason.GAP, "gap between 1970-01-01T02:00:00Z and 1970-01-01T02:11:00Z");
+    }
+
+    @Test
     void withoutAMomentTheShippedWalCounts() {
         UUID base = dump(SERVER, 100, Site.LOCAL);
         UUID wal = wal(100, 102, 160, Site.LOCAL);
