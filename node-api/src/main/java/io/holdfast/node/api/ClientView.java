@@ -80,6 +80,9 @@ public record ClientView(
             @Nullable String problem,
             @Nullable Boolean listing) {
 
+        /** A site that is further behind may be gone for good. */
+        private static final int MAX_USUAL_DELAY_SECONDS = 15;
+
         /** Names the source in a list of a client's settings. */
         public String title() {
             return (WalSource.isBase(source) ? "WAL of " : "Changes of ") + source;
@@ -111,6 +114,9 @@ public record ClientView(
                     + (protectedSeconds == null
                             ? "; none is known to be at another site"
                             : ", and losing the site " + formatSeconds(protectedSeconds))
+                    + (protectedSeconds != null && protectedSeconds > storedSeconds + MAX_USUAL_DELAY_SECONDS
+                            ? ", or all if the other site is lost too"
+                            : "")
                     + (problem == null ? "" : ". Stopped: " + problem);
         }
 

@@ -173,10 +173,10 @@ public final class RecoveryText {
                 : (measure.atMost() && measure.seconds() != null ? "at most " : "") + duration(measure.seconds());
     }
 
-    /** The targets of a day, as in {@code 6h} or {@code 15m, shipped WAL}. */
+    /** The targets of a day, as in {@code 6h} or {@code 15m, continuous}. */
     public static String target(RpoDay.Target target) {
         Long seconds = target.targetSeconds();
-        return (seconds == null ? "no target" : target(seconds)) + (target.wal() ? ", shipped WAL" : "");
+        return (seconds == null ? "no target" : target(seconds)) + (target.wal() ? ", continuous" : "");
     }
 
     private static String target(long seconds) {

@@ -67,7 +67,7 @@ record MariaDbBinlogs(MariaDbClientRunner server, Path folder) {
             throws IOException {
         if (server.server().get("host").isPresent()) {
             return Optional.of(
-                    "a scheduled backup reads the binary log as files. Protect the client continuously, or run the agent on the server's machine, with 'socket' instead of 'host' in "
+                    "a scheduled backup reads the binary log as files, and only continuous protection streams it. For files, run the agent on the server's machine, with 'socket' instead of 'host' in "
                             + server.server().file());
         }
         // The folder alone may also exist outside the container of a server.

@@ -194,9 +194,11 @@ record MariaDbMethod(String name, String version, Path home) implements StreamMe
         DatabaseSpaceCheck.note(dump, server.sql(monitor, database, SIZE_QUERY));
         Optional<MariaDbBinlogs> logs =
                 server.isMySql() ? Optional.empty() : MariaDbBinlogs.of(server, database, monitor);
-        boolean isStreamed = dump.sharesMoments()
-                && BinlogCoverageCheck.findProblemToFollow(server, database, monitor)
-                        .isEmpty();
+        Optional<String> problem = dump.sharesMoments()
+                ? BinlogCoverageCheck.findProblemToFollow(server, database, monitor)
+                : Optional.empty();
+        problem.ifPresent(why -> monitor.say("logs", "continuous protection cannot begin with this dump: " + why));
+        boolean isStreamed = dump.sharesMoments() && problem.isEmpty();
         if ((logs.isPresent() || isStreamed) && !server.isMySql()) {
             BinlogCoverageCheck.recordReplicaPosition(server, dump);
         }

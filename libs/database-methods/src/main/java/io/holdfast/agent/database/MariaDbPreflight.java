@@ -61,12 +61,13 @@ record MariaDbPreflight(MariaDbClientRunner server, JobMonitor monitor) {
     void requirePrivileges(MariaDbVisibilityCheck session, List<String> databases, boolean replaysLogs)
             throws IOException {
         MariaDbGrants grants = session.grants();
+        // The larger grant first, so that one round of advice is enough.
+        if (replaysLogs && !grants.managesAccounts(session.database())) {
+            throw lacking(session, "replay logs", " WITH GRANT OPTION");
+        }
         if (!databases.stream()
                 .allMatch(database -> LOAD_PRIVILEGES.stream().allMatch(one -> grants.mayHave(one, database)))) {
             throw lacking(session, "load a database", "");
-        }
-        if (replaysLogs && !grants.managesAccounts(session.database())) {
-            throw lacking(session, "replay logs", " WITH GRANT OPTION");
         }
         if (replaysLogs) {
             requireOpenSocket();

@@ -173,7 +173,9 @@ public final class StoredDump {
                             .map(why -> new JobFailed(e.reason(), e.getMessage() + ". " + why))
                             .orElse(e);
                 }
-                trustHint.filter(_ -> !order.hasGrant() && !dump.needsNoTrust).ifPresent(monitor::warn);
+                trustHint
+                        .filter(_ -> !order.hasGrant() && (order.getRevoked() || !dump.needsNoTrust))
+                        .ifPresent(monitor::warn);
                 return Outcome.newBuilder()
                         .setState(
                                 monitor.warnings() > 0

@@ -143,6 +143,7 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
         QemuImage image = image(output);
         requireValidMoment(output);
         return stored -> {
+            stored.needsNoTrust();
             String stream = selectStream(stored, output.param(DISK_PARAM));
             try (WarmDisks warm = new WarmDisks(home, name() + "://" + image.path(), stored)) {
                 return restore(stored, stream, image, warm, output);
@@ -244,7 +245,6 @@ public record DiskMethod(String version, Path home) implements StreamMethod {
 
     private static void updateWarmCopy(StoredDump stored, String stream, Path path, WarmDisks warm, boolean follows)
             throws IOException {
-        stored.needsNoTrust();
         warm.requireOwn(stored.overwrite());
         if (Files.exists(path) && BlockFile.isDevice(path)) {
             new ImageRestorer(stored, stream).requireFits(path);

@@ -12,6 +12,7 @@ import io.holdfast.replication.state.JobState;
 import io.holdfast.standard.CatalogRecord;
 import io.holdfast.standard.ClientResource;
 import io.holdfast.standard.Continuous;
+import io.holdfast.standard.EndReason;
 import io.holdfast.standard.Epoch;
 import io.holdfast.standard.Micros;
 import io.holdfast.standard.RestoreSpec;
@@ -300,7 +301,11 @@ record ContinuousJobRules(List<JobRecord> jobs, List<JobRecord> pieces, List<Job
                 .filter(job -> job.state() != JobState.OPEN)
                 .findFirst()
                 .flatMap(job -> switch (job.state()) {
-                    case FAILED -> Optional.of(job.message());
+                    case FAILED ->
+                        Optional.of(
+                                job.reason() == EndReason.AGENT_STOPPED
+                                        ? "its agent was stopped. It goes on by itself when that runs again"
+                                        : job.message());
                     case COMPLETE_WITH_WARNINGS ->
                         Optional.of("job %s has ended with a warning, as when the server stops".formatted(job.id()))
                                 .filter(_ -> !Continuous.hasStates(source));

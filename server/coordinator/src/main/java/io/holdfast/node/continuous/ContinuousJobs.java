@@ -496,14 +496,14 @@ public final class ContinuousJobs {
         if (limit.isPresent()) {
             return limit;
         }
+        if (RunStore.isChanging(state, client.id())) {
+            return Optional.of("it waits for a plan to end");
+        }
         if (!MachinesInService.of(state, client.id())
                 .unconfirmedSources(List.of(source), machine, Long.MAX_VALUE)
                 .isEmpty()) {
             return Optional.of(
                     "its machine at %s is not in service. Restore it there, or confirm it".formatted(machine.word()));
-        }
-        if (RunStore.isChanging(state, client.id())) {
-            return Optional.of("it waits for a plan to end");
         }
         return Optional.of("it waits for a restore to end")
                 .filter(_ -> ContinuousPlanner.isBeingRestored(state, client, machine, source));
